@@ -1,6 +1,5 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.range.KeyInterval;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
@@ -33,7 +32,9 @@ import dev.flotilla.proto.kv.v1.RaiseValueLimit;
 import dev.flotilla.proto.kv.v1.RefusedWrites;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -161,12 +162,20 @@ final class CommandExecutor {
       return ofLocks;
     }
     int before = records.intents().count();
- int done = IntentResolution.run(keyValues, records, resolve);
- long keys = before - records.intents().count();
- if (keys > 0) {
-   long now = state.clockMillis();
-   state.resolveThrottle().add(keys * state.watches().messagesPerDelete(KeyInterval.ALL, now), state.slotTable().ownedCount(), now);
- }
+    int done = IntentResolution.run(keyValues, records, resolve);
+    long keys = before - records.intents().count();
+    if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
+      state.resolveThrottle().noteCoordinator(state.clockMillis());
+    }
+    if (keys > 0) {
+      long now = state.clockMillis();
+      state
+          .resolveThrottle()
+          .add(
+              keys * state.watches().messagesPerDelete(KeyInterval.ALL, now),
+              state.slotTable().ownedCount(),
+              now);
+    }
     return done == resolve.getLocksCount()
         ? ofLocks
         : CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).setNumber(done).build();

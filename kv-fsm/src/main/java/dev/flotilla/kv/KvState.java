@@ -34,7 +34,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final Summaries summaries = new Summaries(this);
   private final RecentWatches watches = new RecentWatches();
   private final ResolveThrottle resolveThrottle = new ResolveThrottle();
- private final Claims claims = new Claims();
+  private final Claims claims = new Claims();
   private final DatabaseCounters counters;
   private final Journal journal;
   private final QuotaLedger quotas;
@@ -145,9 +145,11 @@ final class KvState extends MovableState implements QuotaGroup {
         this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);
   }
 
-  ResolveThrottle resolveThrottle() { return resolveThrottle; }
+  ResolveThrottle resolveThrottle() {
+    return resolveThrottle;
+  }
 
- RecentWatches watches() {
+  RecentWatches watches() {
     return watches;
   }
 

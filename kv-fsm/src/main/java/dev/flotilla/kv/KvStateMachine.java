@@ -41,9 +41,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] CLAIMED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
-  private static final byte[] TRY_LATER = CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
+  private static final byte[] TRY_LATER =
+      CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
 
- private static final int MAX_HISTORY_BYTES = 8 << 20;
+  private static final int MAX_HISTORY_BYTES = 8 << 20;
 
   private final KvOptions options;
   private final RecordStore records;
@@ -169,9 +170,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
     Command step = Messages.parse(Command.parser(), command);
     if (step != null && state().resolveThrottle().delays(step, groupMillis)) {
- return Optional.of(TRY_LATER);
-}
-return step != null && state().claims().block(step, groupMillis)
+      return Optional.of(TRY_LATER);
+    }
+    return step != null && state().claims().block(step, groupMillis)
         ? Optional.of(CLAIMED)
         : Optional.empty();
   }

@@ -1,8 +1,10 @@
 package dev.flotilla.kv;
 
 import dev.flotilla.proto.kv.v1.Command;
-import dev.flotilla.slot.Slots;
+import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+
 /**
  * Slows the Resolves of large transactions down while watchers receive deletes, so that a
  * subscriber keeps up. It is a token bucket in the leader, because both the coordinator and the
@@ -15,15 +17,26 @@ final class ResolveThrottle {
   /** The messages of this time fit a subscriber's buffer, so most transactions never wait. */
   private static final long BURST_MILLIS = 10_000;
 
+  private static final long COORDINATOR_MILLIS = 1_000;
+
   private long drainedAtMillis;
+  private long coordinatorUntilMillis;
   private volatile boolean isActive;
 
-  /** @param ownedSlots gives this group's share of the rate */
+  /**
+   * @param ownedSlots gives this group's share of the rate
+   */
   synchronized void add(long messages, int ownedSlots, long nowMillis) {
     long millis = 1_000 * messages * Slots.COUNT / Math.max(1, ownedSlots) / MESSAGES_PER_SECOND;
     // A group with few slots must still go on before its coordinator gives up.
     drainedAtMillis = Math.max(drainedAtMillis, nowMillis) + Math.min(millis, BURST_MILLIS / 2);
-    isActive = drainedAtMillis - nowMillis > BURST_MILLIS;
+    isActive |= drainedAtMillis - nowMillis > BURST_MILLIS;
+  }
+
+  /** Keeps the resolver away while a coordinator is at work, because only that one pauses. */
+  synchronized void noteCoordinator(long nowMillis) {
+    coordinatorUntilMillis = nowMillis + COORDINATOR_MILLIS;
+    isActive = true;
   }
 
   boolean isActive() {
@@ -31,7 +44,11 @@ final class ResolveThrottle {
   }
 
   synchronized boolean delays(Command command, long nowMillis) {
-    isActive = drainedAtMillis - nowMillis > BURST_MILLIS;
-    return isActive && command.getResolve().getAttempt().getBallot() == TxnLimits.LARGE_BALLOT;
+    boolean isAhead = drainedAtMillis - nowMillis > BURST_MILLIS;
+    isActive = isAhead || nowMillis < coordinatorUntilMillis;
+    Resolve resolve = command.getResolve();
+    boolean isOfResolver = resolve.getMaxRecords() == 0;
+    return resolve.getAttempt().getBallot() == TxnLimits.LARGE_BALLOT
+        && (isOfResolver ? isActive : isAhead);
   }
 }

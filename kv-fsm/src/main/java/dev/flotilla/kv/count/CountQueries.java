@@ -90,7 +90,7 @@ public final class CountQueries {
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);
     LongStream ofIntents =
-        records.intents().writtenAtMillis(slot -> !state.transfers().holds(slot));
+        records.intents().writtenAtMillis(database, slot -> !state.transfers().holds(slot));
     LongStream ofLocks =
         records.locks().from(prefix).stream()
             .takeWhile(lock -> lock.key().startsWith(prefix))

@@ -6,9 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Recognizes the keys of the Redis port's databases, {@code redis/0/} to {@code redis/15/}. */
-final class Databases {
+public final class Databases {
   static final int COUNT = 16;
-  static final int NONE = -1;
+  public static final int NONE = -1;
 
   /** The keys of all databases lie from this key up to {@link #END}. */
   static final ByteString START = ByteString.copyFromUtf8("redis/0");
@@ -24,7 +24,7 @@ final class Databases {
   }
 
   /** Returns the database of a data record, or {@link #NONE}. Every write calls this method. */
-  static int of(byte[] recordKey) {
+  public static int of(byte[] recordKey) {
     int at = KeyCodec.HEAD_BYTES + ROOT.length;
     if (recordKey.length < at + 2
         || !Arrays.equals(recordKey, KeyCodec.HEAD_BYTES, at, ROOT, 0, ROOT.length)) {

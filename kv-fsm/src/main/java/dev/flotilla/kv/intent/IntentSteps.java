@@ -1,6 +1,7 @@
 package dev.flotilla.kv.intent;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.count.Databases;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.record.DataRecord;
@@ -216,7 +217,10 @@ public final class IntentSteps {
           // The header's number would not do as the revision: a key that was locked later may be
           // newer.
           group.raiseRevision(slot);
+          int databases = 0;
           for (LockRecord.Entry write : writes) {
+            int database = Databases.of(KeyCodec.data(slot, write.key()));
+            databases |= database == Databases.NONE ? 0 : 1 << database;
             IntentRecord intent = Objects.requireNonNull(intents.get(slot, attempt, write.key()));
             if (!intent.isPrepared()) {
               records.replace(
@@ -226,7 +230,8 @@ public final class IntentSteps {
             }
           }
           IntentHeader header = Objects.requireNonNull(intents.header(slot, attempt));
-          records.setHeader(slot, attempt, header.writtenAt(group.clockMillis()));
+          records.setHeader(
+              slot, attempt, header.writtenAt(group.clockMillis()).withDatabases(databases));
         });
     return OK;
   }

@@ -11,6 +11,7 @@ import dev.flotilla.kv.state.RecordWriter;
  * @param startMillis the transaction's age, for wait-die
  * @param leaseUntilMillis 0 unless this is the primary lock
  * @param writtenAtMillis when an intent first got its write; 0 = none has
+ * @param databases a bit for each Redis database that those writes concern
  * @param cursor the key at which Resolve goes on, so that it need not pass deleted intents
  */
 public record IntentHeader(
@@ -19,6 +20,7 @@ public record IntentHeader(
     long startMillis,
     long leaseUntilMillis,
     long writtenAtMillis,
+    int databases,
     Outcome outcome,
     int intents,
     ByteString cursor)
@@ -31,7 +33,7 @@ public record IntentHeader(
 
   public static IntentHeader of(long number, long nowMillis, long startMillis) {
     return new IntentHeader(
-        number, nowMillis, startMillis, 0, 0, Outcome.UNDECIDED, 0, ByteString.EMPTY);
+        number, nowMillis, startMillis, 0, 0, 0, Outcome.UNDECIDED, 0, ByteString.EMPTY);
   }
 
   public boolean isUndecided() {
@@ -45,6 +47,7 @@ public record IntentHeader(
         startMillis,
         untilMillis,
         writtenAtMillis,
+        databases,
         outcome,
         intents,
         cursor);
@@ -53,7 +56,28 @@ public record IntentHeader(
   public IntentHeader writtenAt(long nowMillis) {
     long first = writtenAtMillis == 0 ? Math.max(1, nowMillis) : writtenAtMillis;
     return new IntentHeader(
-        number, createdAtMillis, startMillis, leaseUntilMillis, first, outcome, intents, cursor);
+        number,
+        createdAtMillis,
+        startMillis,
+        leaseUntilMillis,
+        first,
+        databases,
+        outcome,
+        intents,
+        cursor);
+  }
+
+  public IntentHeader withDatabases(int more) {
+    return new IntentHeader(
+        number,
+        createdAtMillis,
+        startMillis,
+        leaseUntilMillis,
+        writtenAtMillis,
+        databases | more,
+        outcome,
+        intents,
+        cursor);
   }
 
   /** The first outcome stays, because a late Resolve may bring another. */
@@ -65,6 +89,7 @@ public record IntentHeader(
         startMillis,
         leaseUntilMillis,
         writtenAtMillis,
+        databases,
         first,
         intents,
         cursor);
@@ -77,6 +102,7 @@ public record IntentHeader(
         startMillis,
         leaseUntilMillis,
         writtenAtMillis,
+        databases,
         outcome,
         count,
         next);
@@ -90,6 +116,7 @@ public record IntentHeader(
         in.readNumber(),
         in.readNumber(),
         in.readNumber(),
+        in.readInt(),
         switch (in.readByte()) {
           case 0 -> Outcome.UNDECIDED;
           case 1 -> Outcome.COMMITTED;
@@ -109,6 +136,7 @@ public record IntentHeader(
         .writeNumber(startMillis)
         .writeNumber(leaseUntilMillis)
         .writeNumber(writtenAtMillis)
+        .writeNumber(databases)
         .writeByte(isUndecided() ? 0 : outcome == Outcome.COMMITTED ? 1 : 2)
         .writeNumber(intents)
         .writeBytes(cursor)

@@ -122,11 +122,12 @@ public final class IntentTable {
     return created.isEmpty() ? null : on(Slots.of(created.getFirst()), created.getFirst());
   }
 
-  /** For each header with a write in these slots, when it got its first. */
-  public LongStream writtenAtMillis(IntPredicate slots) {
+  /** For each header in these slots that writes to the database, when it got its first. */
+  public LongStream writtenAtMillis(int database, IntPredicate slots) {
     return bySlot.entrySet().stream()
         .filter(slot -> slots.test(slot.getKey()))
         .flatMap(slot -> slot.getValue().values().stream())
+        .filter(header -> (header.databases() >> database & 1) != 0)
         .mapToLong(IntentHeader::writtenAtMillis)
         .filter(millis -> millis != 0);
   }

@@ -57,7 +57,9 @@ final class ConnectionMemory {
   /** Commands count twice: one that is arriving grows, and one that is running is forwarded. */
   boolean tryHold() {
     long bytes = usedBytes() + reader.commandBytes() + unansweredBytes;
-    return share.tryHold(bytes, hasLargeInput() ? HEADROOM_BYTES : 0);
+    // A value of a megabyte may take half of the headroom, so that it waits for no large job.
+    int headroom = bytes <= HEADROOM_BYTES / 2 ? HEADROOM_BYTES / 2 : HEADROOM_BYTES;
+    return share.tryHold(bytes, hasLargeInput() ? headroom : 0);
   }
 
   /**

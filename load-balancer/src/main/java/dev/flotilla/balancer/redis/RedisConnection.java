@@ -353,7 +353,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     memory.endRepeatedRead();
     // A second run would be out of order after a later command, and might escape client tracking.
     boolean isLast = state == State.OPEN && !wasAheadOfReply && client.session.unanswered() == 0;
-    if (isDropped && isLast && client.session.tracking().mode() == null) {
+    if (isDropped && isLast && !oldest.mayBlock() && client.session.tracking().mode() == null) {
       writer.removeLast();
       intake.repeat(oldest);
       return;

@@ -38,7 +38,7 @@ final class SpareMemory {
   final MemoryLoans largeInput = new MemoryLoans(1);
 
   /** A read gets one only if none is lent. The others are for replies that cannot be dropped. */
-  final MemoryLoans largeReply = new MemoryLoans(4);
+  final MemoryLoans largeReply = new MemoryLoans(64);
 
   /** The turn to run a read again. Its holder has the first right to {@link #largeReply}. */
   final MemoryLoans repeatedRead = new MemoryLoans(1);

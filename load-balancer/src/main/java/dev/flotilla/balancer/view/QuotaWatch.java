@@ -1,6 +1,5 @@
 package dev.flotilla.balancer.view;
 
-import java.util.LinkedHashMap;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -14,6 +13,7 @@ import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -71,13 +71,16 @@ public final class QuotaWatch implements AutoCloseable {
   }
 
   /** The bytes that each quota still accepts as of the last poll, by its prefix. */
- public Map<ByteString, Long> room() {
-   Map<ByteString, Long> room = new LinkedHashMap<>();
-   last.forEach(quota -> room.put(ByteString.copyFromUtf8(quota.prefix()), quota.effectiveLimitBytes() - quota.unevictableBytes()));
-   return room;
- }
+  public Map<ByteString, Long> room() {
+    Map<ByteString, Long> room = new LinkedHashMap<>();
+    last.forEach(quota ->
+        room.put(
+            ByteString.copyFromUtf8(quota.prefix()),
+            quota.effectiveLimitBytes() - quota.unevictableBytes()));
+    return room;
+  }
 
- /** The keys that quotas under this prefix have evicted, including quotas that are removed now. */
+  /** The keys that quotas under this prefix have evicted, including quotas that are removed now. */
   public synchronized long evictedKeysUnder(String prefix) {
     return evictionsByPrefix.entrySet().stream()
         .filter(quota -> quota.getKey().startsWith(prefix))

@@ -64,6 +64,9 @@ public final class TxnLimits {
   /** The keys or pages that one step of a large transaction handles. */
   public static final int MAX_LARGE_STEP_RECORDS = 1_024;
 
+  /** A step with so many records delays other clients noticeably, so such steps are paced. */
+  public static final int HEAVY_STEP_RECORDS = 100;
+
   /** A step of a large transaction ends after this many bytes, or has a single larger record. */
   public static final int LARGE_STEP_BYTES = 1 << 20;
 

@@ -63,8 +63,10 @@ final class BatchProcessor {
   private int runs;
   private int longConflicts;
 
-/** A discarded run may be too large only because unread keys seem absent, so it gets one retry. */
- private int oversizedRuns;
+  /**
+   * A discarded run may be too large only because unread keys seem absent, so it gets one retry.
+   */
+  private int oversizedRuns;
 
   /**
    * @param startPiece starts a batch that is split off this one
@@ -218,7 +220,9 @@ final class BatchProcessor {
       attempt();
     } else if (workspace.isTooLarge() && size() > 1) {
       attemptOnly(Math.max(1, run.jobsRun - 1));
-    } else if (workspace.isTooLarge() && context.hasLargeTransactions() && (!workspace.isDiscarded() || ++oversizedRuns > 1)) {
+    } else if (workspace.isTooLarge()
+        && context.hasLargeTransactions()
+        && (!workspace.isDiscarded() || ++oversizedRuns > 1)) {
       runAsLargeJob();
     } else if (workspace.isDiscarded()) {
       nextRound(reader, workspace.completeJobs);

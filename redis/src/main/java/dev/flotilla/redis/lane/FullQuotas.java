@@ -27,7 +27,7 @@ final class FullQuotas {
 
   private record Refusal(Fill fill, long nanos) {}
 
-  final QueueFlows flows = new QueueFlows();
+  final QueueFlows flows;
 
   /** By prefix, the oldest first. */
   private final LinkedHashMap<ByteString, Refusal> refusals = new LinkedHashMap<>();
@@ -36,6 +36,7 @@ final class FullQuotas {
 
   FullQuotas(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
+    this.flows = new QueueFlows(nanoTime);
   }
 
   /** The prefix of the quota that the answer to a commit names; null for any other answer. */

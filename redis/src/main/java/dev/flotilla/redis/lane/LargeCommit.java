@@ -1,12 +1,12 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.proto.size.KeyBytes;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -116,16 +116,19 @@ final class LargeCommit {
   }
 
   /** The most that the writes add under a prefix. A key that was not read counts as new. */
- long addedBytes(ByteString prefix) {
-   return written.stream().filter(key -> key.name.startsWith(prefix) && key.version != null && key.version.valueChanged())
-     .mapToLong(key -> bytesOf(key, key.current()) - bytesOf(key, key.stored) - key.leftOutBytes).sum();
- }
+  long addedBytes(ByteString prefix) {
+    return written.stream()
+        .filter(
+            key -> key.name.startsWith(prefix) && key.version != null && key.version.valueChanged())
+        .mapToLong(key -> bytesOf(key, key.current()) - bytesOf(key, key.stored) - key.leftOutBytes)
+        .sum();
+  }
 
- private static long bytesOf(BatchKey key, @Nullable Item item) {
-   return item == null ? 0 : KeyBytes.of(key.name, item.type().stored(), item.value());
- }
+  private static long bytesOf(BatchKey key, @Nullable Item item) {
+    return item == null ? 0 : KeyBytes.of(key.name, item.type().stored(), item.value());
+  }
 
- /** Whether the attempt must have its anchor in the slot of the messages. */
+  /** Whether the attempt must have its anchor in the slot of the messages. */
   boolean publishes() {
     return !messages.isEmpty();
   }

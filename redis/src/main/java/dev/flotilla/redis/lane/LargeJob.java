@@ -1,9 +1,8 @@
 package dev.flotilla.redis.lane;
 
-import java.util.LinkedHashMap;
-import dev.flotilla.proto.operation.TxnLimits;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.lane.FullQuotas.Fill;
 import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
@@ -16,6 +15,7 @@ import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.slot.Slots;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -86,21 +86,25 @@ final class LargeJob {
   }
 
   /**
-  * Groups refuse only under a quota that is full already, which a large job could pass many times
-  * over. Such a quota therefore counts as overfull for the job's next run.
-  */
- private boolean overfillsAnotherQuota(LargeCommit writes) {
-   Map<ByteString, Fill> before = fullQuotas;
-   fullQuotas = new LinkedHashMap<>(before);
-   context.largeJobs.quotaRoom().get().forEach((prefix, room) -> {
-     if (writes.addedBytes(prefix) > Math.max(room, TxnLimits.MAX_BYTES)) {
-       fullQuotas.put(prefix, Fill.OVERFULL);
-     }
-   });
-   return !fullQuotas.equals(before);
- }
+   * Groups refuse only under a quota that is full already, which a large job could pass many times
+   * over. Such a quota therefore counts as overfull for the job's next run.
+   */
+  private boolean overfillsAnotherQuota(LargeCommit writes) {
+    Map<ByteString, Fill> before = fullQuotas;
+    fullQuotas = new LinkedHashMap<>(before);
+    context
+        .largeJobs
+        .quotaRoom()
+        .get()
+        .forEach((prefix, room) -> {
+          if (writes.addedBytes(prefix) > Math.max(room, TxnLimits.MAX_BYTES)) {
+            fullQuotas.put(prefix, Fill.OVERFULL);
+          }
+        });
+    return !fullQuotas.equals(before);
+  }
 
- /** One attempt of the job. */
+  /** One attempt of the job. */
   private final class Try {
     private final long beganNanos = context.nanoTime();
     private final LargeAttempt attempt =
@@ -175,7 +179,7 @@ final class LargeJob {
       }
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
- commit = overfillsAnotherQuota(writes) ? null : writes;
+        commit = overfillsAnotherQuota(writes) ? null : writes;
       } else if (reader.heapBytes() > job.maxLargeBytes) {
         throw LargeJobMemory.beyond(job.maxLargeBytes);
       }

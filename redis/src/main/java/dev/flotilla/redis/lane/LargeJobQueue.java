@@ -20,7 +20,7 @@ final class LargeJobQueue {
   private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private record Waiting(LaneBatch batch, Job job, boolean needsAllMemory) {}
+  private record Waiting(LaneBatch batch, Job job, boolean needsAllMemory, long sinceNanos) {}
 
   private final LaneContext context;
 
@@ -36,7 +36,7 @@ final class LargeJobQueue {
   /** Takes over a batch of one job, and ends it. */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    queue.addLast(new Waiting(batch, batch.jobs().getFirst(), false));
+    queue.addLast(new Waiting(batch, batch.jobs().getFirst(), false, context.nanoTime()));
     if (isActive) {
       batch.deadline.noteFailure(); // a client that leaves during a long wait cancels its job
     } else {
@@ -50,7 +50,9 @@ final class LargeJobQueue {
     for (Waiting next : queue) {
       next.job.maxLargeBytes = context.largeMemory.availableToJob(next.job.source.largeInputBytes);
       if (hasAllMemory(next.job)
-          || idleNanos >= (next.needsAllMemory ? MAX_WAIT_NANOS : BRIEF_WAIT_NANOS)) {
+          || (next.needsAllMemory
+              ? context.nanoTime() - next.sinceNanos >= MAX_WAIT_NANOS
+              : idleNanos >= BRIEF_WAIT_NANOS)) {
         queue.remove(next);
         run(next);
         return;
@@ -84,7 +86,7 @@ final class LargeJobQueue {
           CommandOutcome.REFUSED);
       if (!ran.needsAllMemory) {
         ran.batch.deadline.noteFailure();
-        queue.addFirst(new Waiting(ran.batch, ran.job, true));
+        queue.addFirst(new Waiting(ran.batch, ran.job, true, context.nanoTime()));
         return;
       }
     }

@@ -42,7 +42,9 @@ public final class LargeAttempt {
 
   private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A job that waits for a lock keeps its other keys, and delays its balancer's other large jobs. */
+  /**
+   * A job that waits for a lock keeps its other keys, and delays its balancer's other large jobs.
+   */
   public static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** An attempt that computes for longer gives up its locks. */
@@ -218,7 +220,7 @@ public final class LargeAttempt {
   }
 
   public CompletableFuture<?> lock(List<ByteString> keys) {
- progressNanos = environment.nanoTime();
+    progressNanos = environment.nanoTime();
     return new Steps<ByteString>() {
       @Override
       int slotOf(ByteString key) {
@@ -248,9 +250,10 @@ public final class LargeAttempt {
               AttemptFailure.Kind.YIELDED, "an older large command holds its keys");
         }
         if (environment.nanoTime() - progressNanos > MAX_LOCK_WAIT_NANOS) {
- throw new AttemptFailure(AttemptFailure.Kind.REFUSED, "one of its keys has stayed locked");
-}
-result.getWaitingOpsList().forEach(index -> postpone(some.get(index)));
+          throw new AttemptFailure(
+              AttemptFailure.Kind.REFUSED, "one of its keys has stayed locked");
+        }
+        result.getWaitingOpsList().forEach(index -> postpone(some.get(index)));
         return super.accept(some, result);
       }
     }.send(keys);

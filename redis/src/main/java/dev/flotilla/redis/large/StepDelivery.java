@@ -117,10 +117,32 @@ abstract class StepDelivery<T> {
       }
     }
     List<T> items = queue.subList(from, to);
+    StepRequest step = step(items, slotOf(items.getFirst()));
+    boolean isHeavy =
+        step.command()
+            && (items.size() >= TxnLimits.HEAVY_STEP_RECORDS
+                || step.bytes() > TxnLimits.LARGE_STEP_BYTES / 4);
+    long sentNanos = environment.nanoTime();
     Handover.then(
-        router.executeStep(step(items, slotOf(items.getFirst())), ClusterTimeouts.call(router)),
+        router.executeStep(step, ClusterTimeouts.call(router)),
         environment.loop(),
-        answer -> guarded(() -> onAnswer(queue, from, items, answer)));
+        answer -> {
+          Runnable next = () -> guarded(() -> onAnswer(queue, from, items, answer));
+          if (isHeavy) {
+            environment.after(
+                pauseAfter(environment.nanoTime() - sentNanos), environment.loop(), next);
+          } else {
+            next.run();
+          }
+        });
+  }
+
+  /**
+   * A step is answered before the followers have applied it. Without a pause they would fall
+   * behind, and delay the groups that their nodes lead.
+   */
+  private long pauseAfter(long stepNanos) {
+    return Math.clamp(stepNanos / 2 - router.distanceNanos(), 0, MAX_PAUSE_NANOS);
   }
 
   private void onAnswer(List<T> queue, int from, List<T> items, GroupAnswer answer) {

@@ -7,6 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The directed graph of the moves between queues that a balancer has seen under overfull quotas.
@@ -17,19 +19,30 @@ public final class QueueFlows {
   /** A larger graph is forgotten. Two rounds through a cycle reveal that cycle again. */
   private static final int MAX_BYTES = 256 << 10;
 
+  /** An older graph is forgotten too, or a single retried job would stop its queue for good. */
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private static final int ENTRY_BYTES = 100;
 
   /** Only keys that have been a source are nodes, which leaves out the records of single jobs. */
   private final Map<ByteString, Set<ByteString>> targetsBySource = new LinkedHashMap<>();
 
+  private final LongSupplier nanoTime;
   private long bytes;
+  private long sinceNanos;
+
+  public QueueFlows(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
 
   /** Records a move, and returns whether its elements can come back to the source. */
   synchronized boolean addAndFindCycle(ByteString source, Set<ByteString> targets) {
     if (targets.isEmpty()) {
       return false;
     }
-    if (bytes > MAX_BYTES) {
+    long now = nanoTime.getAsLong();
+    if (bytes == 0 || bytes > MAX_BYTES || now - sinceNanos > MAX_AGE_NANOS) {
+      sinceNanos = now;
       targetsBySource.clear();
       bytes = 0;
     }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.runtime;
 import com.google.protobuf.ByteString;
 import java.util.Map;
 import java.util.function.Supplier;
+
 /**
  * The sizes of large transactions. Tests lower them, to get many steps from little data.
  *
@@ -12,16 +13,20 @@ import java.util.function.Supplier;
  * @param stepRecords the keys or pages in one log entry
  * @param quotaRoom the bytes that each quota still accepts, by its prefix; any thread may ask
  */
-public record LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int stepRecords, Supplier<Map<ByteString, Long>> quotaRoom) {
- public LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int stepRecords) {
-   this(memoryBytes, maxOrdinaryRecords, stepRecords, Map::of);
- }
+public record LargeJobOptions(
+    long memoryBytes,
+    int maxOrdinaryRecords,
+    int stepRecords,
+    Supplier<Map<ByteString, Long>> quotaRoom) {
+  public LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int stepRecords) {
+    this(memoryBytes, maxOrdinaryRecords, stepRecords, Map::of);
+  }
 
- public LargeJobOptions withQuotaRoom(Supplier<Map<ByteString, Long>> room) {
-   return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, stepRecords, room);
- }
+  public LargeJobOptions withQuotaRoom(Supplier<Map<ByteString, Long>> room) {
+    return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, stepRecords, room);
+  }
 
   public static LargeJobOptions forHeap(long heapBytes) {
-    return new LargeJobOptions(heapBytes / 2, Integer.MAX_VALUE, 500);
+    return new LargeJobOptions(heapBytes / 2, Integer.MAX_VALUE, 400);
   }
 }

@@ -75,4 +75,9 @@ public class PendingCommand {
   public final boolean onlyReads() {
     return spec != null && spec.has(CommandFlag.READONLY);
   }
+
+  /** Such a read must not run twice: XREAD would resolve its {@code $} anew, and skip entries. */
+  public final boolean mayBlock() {
+    return spec != null && spec.has(CommandFlag.BLOCKING);
+  }
 }

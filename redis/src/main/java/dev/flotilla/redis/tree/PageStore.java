@@ -16,7 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The pages of one key while a command works on them. The view gets no write before the save. */
@@ -143,18 +143,10 @@ final class PageStore {
     return (long) page.length() + PAGE_OVERHEAD_BYTES;
   }
 
-  /** See {@link KeyView#streamParts}. It reads ahead among the child's siblings. */
-  void stream(Page parent, int index, boolean backwards) {
+  /** See {@link KeyView#streamParts}. */
+  void stream(Page parent, int index, Supplier<List<Long>> window) {
     if (!held.containsKey(parent.childNumber(index))) {
-      view.streamParts(
-          key,
-          parent.childNumber(index),
-          parent.childStamp(index),
-          () ->
-              IntStream.iterate(
-                      index, i -> i >= 0 && i < parent.count(), i -> backwards ? i - 1 : i + 1)
-                  .mapToObj(parent::childNumber)
-                  .toList());
+      view.streamParts(key, parent.childNumber(index), parent.childStamp(index), window);
     }
   }
 

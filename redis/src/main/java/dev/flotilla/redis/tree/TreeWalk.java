@@ -1,5 +1,10 @@
 package dev.flotilla.redis.tree;
 
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * One pass over a range of ranks. From the first page that is missing it visits nothing more, and
  * only notes the pages that follow.
@@ -44,6 +49,11 @@ final class TreeWalk {
   private long passedBytes;
   private boolean missed;
   private boolean streams;
+
+  /** The page of height 2 that a streaming walk is in, and the child that it has reached there. */
+  private @Nullable Page grandparent;
+
+  private int parentIndex;
 
   TreeWalk(Tree tree, long from, long to, EntryVisitor visitor) {
     this.tree = tree;
@@ -125,7 +135,7 @@ final class TreeWalk {
         continue;
       }
       if (streams && !missed) {
-        tree.store.stream(page, index, backwards);
+        stream(page, index);
       }
       Page child = tree.store.peek(tree.form, page, index, buffer);
       if (child == null) {
@@ -135,6 +145,42 @@ final class TreeWalk {
       }
     }
     return true;
+  }
+
+  private void stream(Page page, int index) {
+    if (page.height == 2) {
+      grandparent = page;
+      parentIndex = index;
+    }
+    tree.store.stream(page, index, () -> window(page, index));
+  }
+
+  /** A child and the pages after it. Leaves go on below the next parents, to fill one answer. */
+  private List<Long> window(Page parent, int index) {
+    List<Long> numbers = new ArrayList<>();
+    long bytes = addChildren(parent, index, numbers);
+    Page above = parent.height == 1 ? grandparent : null;
+    int step = backwards ? -1 : 1;
+    for (int i = parentIndex + step;
+        above != null && i >= 0 && i < above.count() && bytes < TxnLimits.LARGE_STEP_BYTES;
+        i += step) {
+      int next = i;
+      tree.store.stream(above, next, () -> window(above, next));
+      Page sibling = tree.peek(above, next);
+      if (sibling != null) {
+        bytes += addChildren(sibling, backwards ? sibling.count() - 1 : 0, numbers);
+      }
+    }
+    return numbers;
+  }
+
+  private long addChildren(Page parent, int first, List<Long> numbers) {
+    long bytes = 0;
+    for (int i = first; i >= 0 && i < parent.count(); i += backwards ? -1 : 1) {
+      numbers.add(parent.childNumber(i));
+      bytes += parent.childBytes(i);
+    }
+    return bytes;
   }
 
   private void miss(Page parent, int index, long start) {

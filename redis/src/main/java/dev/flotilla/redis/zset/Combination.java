@@ -166,7 +166,7 @@ final class Combination {
 
   private void limitLookups(long members) {
     // Lookups take time but no memory, which is all that limits a large job.
- limits.requireElements(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
+    limits.requireElements(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
   }
 
   /** Redis's order, which decides how sums are rounded. */

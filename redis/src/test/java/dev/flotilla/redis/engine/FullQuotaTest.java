@@ -173,6 +173,19 @@ final class FullQuotaTest {
     assertThat(overfull.run("EXISTS x4 y4 x10 y10")).isEqualTo(Reply.ZERO);
   }
 
+  @Test
+  void oneRetriedJobDoesNotStopItsQueueForGood() {
+    RedisFixture overfull = overfull();
+    repeat(overfull, 2, "RPOPLPUSH long active;RPOPLPUSH active long");
+    String take = "MULTI;RPOPLPUSH long active;COPY large worker#;EXEC";
+    assertThat(repeat(overfull, 1, take)).contains(OOM);
+
+    overfull.advance(Duration.ofSeconds(11));
+
+    assertThat(repeat(overfull, 10, take)).doesNotContain(OOM);
+    assertThat(overfull.run("COPY large more")).isEqualTo(OOM);
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

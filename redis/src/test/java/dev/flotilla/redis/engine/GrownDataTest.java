@@ -1,6 +1,5 @@
 package dev.flotilla.redis.engine;
 
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -9,6 +8,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -147,13 +147,15 @@ class GrownDataTest {
     assertThat(redis.run("EXISTS list")).isEqualTo(Reply.ZERO);
   }
 
-@Test
- void aCopyMustFitTheRoomOfItsQuota() {
-   fill("RPUSH list", 10_000, GrownDataTest::job);
-   redis.largeJobs = redis.largeJobs.withQuotaRoom(() -> Map.of(ByteString.copyFromUtf8("redis/0/"), 1L << 20));
-   Client client = redis.addBalancer().connect();
+  @Test
+  void aCopyMustFitTheRoomOfItsQuota() {
+    fill("RPUSH list", 10_000, GrownDataTest::job);
+    redis.largeJobs =
+        redis.largeJobs.withQuotaRoom(() -> Map.of(ByteString.copyFromUtf8("redis/0/"), 1L << 20));
+    Client client = redis.addBalancer().connect();
 
-   assertThat(ReplyText.of(client.run("COPY list copy"))).contains("OOM");
-   assertThat(client.pipeline("RENAME list last", "COPY last copy DB 1")).containsExactly(Reply.OK, Reply.ONE);
- }
+    assertThat(ReplyText.of(client.run("COPY list copy"))).contains("OOM");
+    assertThat(client.pipeline("RENAME list last", "COPY last copy DB 1"))
+        .containsExactly(Reply.OK, Reply.ONE);
+  }
 }

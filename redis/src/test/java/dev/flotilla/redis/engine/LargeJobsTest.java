@@ -3,6 +3,7 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -13,6 +14,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -176,5 +179,25 @@ class LargeJobsTest {
 
     assertThat(subscriber.take()).hasSize(1);
     assertThat(worker.await()).containsExactly(Reply.array(Reply.bulk("jobs"), Reply.bulk("one")));
+  }
+
+  @Test
+  void countsAndListsWaitForItsWritesOnlyInItsDatabase() {
+    redis.groups.roundTrip = Duration.ofMillis(1);
+    Client same = redis.connect();
+    Client other = redis.connect();
+    other.run("SELECT 1");
+    redis.groups.recording = true;
+    large.send(
+        "MSET "
+            + IntStream.range(0, 600)
+                .mapToObj(i -> "k" + i + " v")
+                .collect(Collectors.joining(" ")));
+    redis.loop.runUntil(() -> redis.groups.commands.stream().anyMatch(Command::hasCommit));
+
+    assertThat(other.pipeline("DBSIZE", "KEYS *")).containsExactly(Reply.ZERO, Reply.EMPTY_ARRAY);
+    assertThat(redis.groups.lockedKeys()).isPositive();
+    assertThat(same.run("DBSIZE")).isEqualTo(Reply.integer(600));
+    large.await();
   }
 }

@@ -186,7 +186,7 @@ final class IntentMutants {
         hot(
                 "large-highest-ballot",
                 "an ordinary transaction keeps its locks, and waits for an intent")
-            .edit("LargeAttempt", "BALLOT = 1;", "BALLOT = Long.MAX_VALUE / 4;"),
+            .edit("LargeAttempt", "TxnLimits.LARGE_BALLOT", "Long.MAX_VALUE / 4"),
         hot("large-job-ends-with-connection", "a job is withdrawn when its client leaves")
             .edit("LargeJob", "job.mustNotCommit()", "job.source.isClosed()"),
         late("large-obeys-fence", "another transaction's abort kills a large attempt")
