@@ -200,4 +200,18 @@ class LargeJobsTest {
     assertThat(same.run("DBSIZE")).isEqualTo(Reply.integer(600));
     large.await();
   }
+
+  @Test
+  void itsLocksBringNoExpiredKeyBack() {
+    // More keys are due than the sweep removes before the job locks the last ones.
+    redis.pipeline(
+        IntStream.range(0, 6_000)
+            .mapToObj(i -> "SET k" + i + " v PX " + (1_000 + i))
+            .toArray(String[]::new));
+    redis.loop.advance(Duration.ofSeconds(10));
+
+    assertThat(
+            large.pipeline("MULTI", "PERSIST k5999", "INCR k5998", "INCR k5997", "EXEC").getLast())
+        .isEqualTo(Reply.array(Reply.ZERO, Reply.ONE, Reply.ONE));
+  }
 }
