@@ -163,7 +163,7 @@ final class CommandExecutor {
     }
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
-    long keys = before - records.intents().count();
+    long keys = (long) before - records.intents().count();
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().noteCoordinator(state.clockMillis());
     }

@@ -107,7 +107,7 @@ public record KvRestore(
 
       boolean commits = cut.commits(KeyCodec.attemptOf(held.recordKey()), held.lock());
       int before = state.locks().lockedKeys();
-      if (RecordKind.of(held.recordKey()) == RecordKind.LOCKS) {
+      if (!held.isHeader()) {
         LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
         steps.end(held.recordKey(), locks, commits);
       } else {

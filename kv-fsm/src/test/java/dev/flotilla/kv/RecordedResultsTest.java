@@ -99,6 +99,7 @@ final class RecordedResultsTest {
                     Status.UNRECOGNIZED,
                     Status.STATUS_FENCED,
                     Status.STATUS_CLAIMED,
+                    Status.STATUS_IN_PROGRESS,
                     Status.STATUS_TOO_MANY_LOCKS)));
     assertThat(found).isEqualTo(HASHES_OF_0_3_0);
   }

@@ -89,9 +89,11 @@ public final class IntentSteps {
     if (header != null && !header.isUndecided()) {
       return false;
     }
-    return step.getKind() == LargeStep.Kind.KIND_LOCK
-        || (intents.get(slot, step.getAttempt(), key) instanceof IntentRecord own
-            && own.isGranted());
+    if (step.getKind() == LargeStep.Kind.KIND_LOCK) {
+      return true;
+    }
+    IntentRecord intent = intents.get(slot, step.getAttempt(), key);
+    return intent != null && intent.isGranted();
   }
 
   private CommandResult lease(LargeStep step) {

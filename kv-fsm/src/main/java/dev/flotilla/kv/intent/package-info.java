@@ -35,8 +35,8 @@
  *       with the final content, so a duplicate changes nothing.
  *   <li>A header with an outcome keeps it, and refuses all steps but Resolve. After the header is
  *       gone, a late step creates one with a new number, which no decision lists.
- *   <li>The group gives each intent a new id for its pages, so a late Stage cannot touch those that
- *       a collection has adopted.
+ *   <li>The group gives each intent a new id for its pages, so a late Stage cannot change those
+ *       that a collection has adopted.
  *   <li>A session answers a repeated Commit, also after Forget. The coordinator never rolls back
  *       while a Commit is in doubt, and the resolver only in the slots that it listed before its
  *       Abort.

@@ -38,7 +38,11 @@ public final class LockTable {
           .thenComparing(Locks::recordKey, Arrays::compareUnsigned);
 
   /** What is left of one {@link LockRecord} or {@link IntentHeader}. */
-  public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {}
+  public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {
+    public boolean isHeader() {
+      return RecordKind.of(recordKey) == RecordKind.INTENT_HEADER;
+    }
+  }
 
   private final BitSet lockedSlots = new BitSet();
 

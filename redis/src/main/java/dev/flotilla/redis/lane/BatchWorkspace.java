@@ -205,6 +205,15 @@ final class BatchWorkspace {
     }
   }
 
+  boolean commandHasMissed() {
+    return missedKey || missedPage;
+  }
+
+  /** Keys that a wrong prediction names must not use up the job's memory. */
+  boolean mayPredict() {
+    return missedKey && memory != null && !memory.isNearlyFull();
+  }
+
   /** Whether the running command has lacked a record for which it waits. */
   boolean mustWait() {
     return (missedPage || (missedKey && waitsForKeys)) && !isInterrupted();

@@ -5,6 +5,7 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.large.LargeAttempt;
+import dev.flotilla.redis.large.ReplyPredictor;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.pubsub.PubSubCommands;
 import dev.flotilla.redis.resp.Reply;
@@ -47,6 +48,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   private final QuotaJudge quotas;
   private final @Nullable JobTrace trace;
   private @Nullable RandomGenerator random;
+  private final @Nullable ReplyPredictor predictor;
   private boolean inScript;
   private long startNanos;
 
@@ -57,6 +59,8 @@ final class JobContext extends DatabaseView implements CommandContext {
     this.access = access;
     this.quotas = quotas;
     this.trace = access.trace;
+    this.predictor =
+        workspace.memory == null ? null : new ReplyPredictor(workspace.reads.keys().size());
   }
 
   /**
@@ -236,7 +240,15 @@ final class JobContext extends DatabaseView implements CommandContext {
     var _ = checkTime();
     inScript = true;
     try {
-      return invoke(spec, arguments, null);
+      long bytesBefore = access.bytesTouched;
+      Reply reply = invoke(spec, arguments, null);
+      if (predictor != null && workspace.commandHasMissed()) {
+        return workspace.mayPredict() ? predictor.predict(spec.name(), arguments, reply) : reply;
+      }
+      if (predictor != null) {
+        predictor.learn(spec.name(), arguments, reply, access.bytesTouched - bytesBefore);
+      }
+      return reply;
     } finally {
       inScript = false;
       access.countsLookups = false;

@@ -61,7 +61,9 @@ final class LargeCommit {
     }
     // A new expiry makes the group rewrite the value.
     long rewritten =
-        op.hasTouch() ? key.leftOutBytes + Objects.requireNonNull(key.stored).value().size() : 0;
+        CommandOperation.of(op).changesOnlyExpiry()
+            ? key.leftOutBytes + Objects.requireNonNull(key.stored).value().size()
+            : 0;
     written.add(key);
     writes.add(
         new LargeAttempt.Write(

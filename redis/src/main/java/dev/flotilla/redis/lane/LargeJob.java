@@ -37,10 +37,11 @@ final class LargeJob {
   /**
    * A run that lacks records goes on to find more, so that one round reads them all. A MULTI or
    * script that still lacks some after so many rounds waits for each page, and after twice as many
-   * also for each key, which costs a log entry.
+   * that found few keys also for each key, which costs a log entry.
    */
   private static final int ROUNDS_BEFORE_WAITING = 6;
 
+  private static final int MANY_KEYS = 300;
   private static final int MAX_ABORTS = 3;
 
   /** It doubles with each abort, so that an overloaded balancer finishes too. */
@@ -118,6 +119,7 @@ final class LargeJob {
                 + (int) TimeUnit.NANOSECONDS.toMillis(ClusterTimeouts.forDistance(context.router)));
     private @Nullable LargeCommit commit;
     private int rounds;
+    private int poorRounds;
 
     /** Yields whether another attempt is to follow. The reply waits until the keys are free. */
     CompletableFuture<Boolean> start() {
@@ -150,9 +152,10 @@ final class LargeJob {
           .thenCompose(_ -> {
             enter(TimePart.COMPUTING);
             fullQuotas = context.fullQuotas.with(fullQuotas);
-            int stage = job.isCompound() ? rounds / ROUNDS_BEFORE_WAITING : 0;
+            boolean waitsForPages = job.isCompound() && rounds >= ROUNDS_BEFORE_WAITING;
+            boolean waitsForKeys = waitsForPages && poorRounds >= 2 * ROUNDS_BEFORE_WAITING;
             BatchWorkspace workspace =
-                new BatchWorkspace(context, reader, job, stage >= 1, stage >= 2);
+                new BatchWorkspace(context, reader, job, waitsForPages, waitsForKeys);
             LaneRun run = new LaneRun(workspace, List.of(job), QuotaJudge.of(fullQuotas));
             try {
               return Handover.toLoop(
@@ -168,7 +171,9 @@ final class LargeJob {
 
     private void compute(LockingReader reader, LaneRun run) {
       rounds++;
+      int keysBefore = reader.reads.keys().size();
       run.run();
+      poorRounds += reader.reads.keys().size() - keysBefore < MANY_KEYS ? 1 : 0;
       if (reader.failure != null) {
         throw reader.failure instanceof CompletionException wrapped
             ? wrapped

@@ -42,6 +42,10 @@ public final class LargeJobMemory implements JobLimits {
     return maxBytes - jobBytes.getAsLong() - scriptBytes - replyBytes - elementBytes - pageBytes;
   }
 
+  public boolean isNearlyFull() {
+    return freeBytes() < maxBytes / 8;
+  }
+
   public void check() {
     requireWritable(0);
   }

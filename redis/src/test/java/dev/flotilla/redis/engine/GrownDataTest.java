@@ -158,4 +158,32 @@ class GrownDataTest {
     assertThat(client.pipeline("RENAME list last", "COPY last copy DB 1"))
         .containsExactly(Reply.OK, Reply.ONE);
   }
+
+  @Test
+  void aScriptThatNeedsEachValueToGoOnLocksManyKeysInEachStep() {
+    redis.pipeline(
+        IntStream.range(0, 3_000)
+            .mapToObj(i -> "HSET job:" + i + " at " + i + " data " + "x".repeat(40))
+            .toArray(String[]::new));
+    fill("RPUSH wait", 3_000, Integer::toString);
+    redis.largeJobs = new LargeJobOptions(64 << 20, 1_000, 500);
+    redis.groups.recording = true;
+    String clean =
+        """
+        local count = 0
+        for at, id in ipairs(redis.call('LRANGE', KEYS[1], 0, -1)) do
+          local job = 'job:' .. id
+          if redis.call('EXISTS', job .. ':lock') == 0 and redis.call('HGET', job, 'at') + 0 < 2500 then
+            redis.call('LSET', KEYS[1], at - 1, 'gone')
+            count = count + redis.call('DEL', job, job .. ':logs')
+          end
+        end
+        return count\
+        """;
+
+    assertThat(redis.addBalancer().connect().call("EVAL", clean, "1", "wait"))
+        .isEqualTo(Reply.integer(2_500));
+    assertThat(redis.groups.commands.size()).isLessThan(100);
+    assertThat(redis.run("DBSIZE")).isEqualTo(Reply.integer(501));
+  }
 }
