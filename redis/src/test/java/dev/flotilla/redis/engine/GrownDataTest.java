@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LargeJobOptions;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands whose data has outgrown one ordinary transaction. */
 class GrownDataTest {
@@ -185,5 +188,23 @@ class GrownDataTest {
         .isEqualTo(Reply.integer(2_500));
     assertThat(redis.groups.commands.size()).isLessThan(100);
     assertThat(redis.run("DBSIZE")).isEqualTo(Reply.integer(501));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"COPY later copy", "ZUNIONSTORE copy 1 later"})
+  void itFinishesWhileAnotherBalancerKeepsWritingItsKey(String command) {
+    fill("ZADD later", 5_000, i -> "1 " + job(i));
+    redis.groups.roundTrip = Duration.ofMillis(2);
+    Client client = redis.addBalancer().connect();
+    int added = 0;
+
+    client.send(command);
+    while (client.session.unanswered() > 0 && added < 1_000) {
+      assertThat(redis.run("ZADD later 2 new" + added++)).isEqualTo(Reply.ONE);
+    }
+
+    assertThat(client.take()).singleElement().isInstanceOf(Reply.Int.class);
+    assertThat(redis.run("ZCOUNT copy 1 1")).isEqualTo(Reply.integer(5_000));
+    assertThat(redis.run("ZCOUNT later 2 2")).isEqualTo(Reply.integer(added));
   }
 }

@@ -22,14 +22,15 @@ import org.junit.jupiter.api.Test;
 /** Large transactions among other clients and faults. Every job of three records is large here. */
 class LargeJobsTest {
   private final RedisFixture redis = new RedisFixture();
-  private final Client large = connectLarge();
+  private final RedisFixture.Balancer balancer = addBalancer();
+  private final Client large = balancer.connect();
   private final String a = redis.groups.keyIn(1, "a");
   private final String b = redis.groups.keyIn(2, "b");
   private final String c = redis.groups.keyIn(3, "c");
 
-  private Client connectLarge() {
+  private RedisFixture.Balancer addBalancer() {
     redis.largeJobs = new LargeJobOptions(64 << 20, 2, 2);
-    return redis.addBalancer().connect();
+    return redis.addBalancer();
   }
 
   private String setAll(String value) {
@@ -120,7 +121,7 @@ class LargeJobsTest {
 
   @Test
   void twoJobsThatLockInOppositeOrdersBothFinish() {
-    Client other = connectLarge();
+    Client other = addBalancer().connect();
     redis.groups.roundTrip = Duration.ofMillis(1);
 
     large.send("MULTI", "INCR " + a, setAll("5"), "EXEC");
@@ -213,5 +214,48 @@ class LargeJobsTest {
     assertThat(
             large.pipeline("MULTI", "PERSIST k5999", "INCR k5998", "INCR k5997", "EXEC").getLast())
         .isEqualTo(Reply.array(Reply.ZERO, Reply.ONE, Reply.ONE));
+  }
+
+  @Test
+  void otherKeysOfItsLaneDoNotWaitForIt() {
+    Runnable unlock = redis.groups.lock(3, c);
+    Client neighbour = balancer.connect();
+    large.send(setAll("new"), "INCR shared");
+    redis.advance(Duration.ofMillis(10));
+
+    neighbour.send("INCR shared");
+    redis.advance(Duration.ofMillis(10));
+    List<Reply> meanwhile = neighbour.take();
+    unlock.run();
+
+    assertThat(large.await()).containsExactly(Reply.OK, Reply.integer(2));
+    assertThat(meanwhile).containsExactly(Reply.ONE);
+  }
+
+  @Test
+  void aJobThatIsStuckStopsRenewingItsLease() {
+    List<Runnable> held = new ArrayList<>();
+    balancer.lengthy = held::add;
+    large.send(setAll("new"));
+    redis.advance(Duration.ofMinutes(6));
+    redis.groups.recording = true;
+    redis.advance(Duration.ofSeconds(10));
+    assertThat(redis.groups.commands).noneMatch(Command::hasLargeStep);
+
+    held.forEach(redis.loop::execute);
+
+    assertThat(ReplyText.of(large.await().getFirst())).contains("TRYAGAIN", "no progress");
+    assertThat(redis.run("DBSIZE")).isEqualTo(Reply.ZERO);
+  }
+
+  @Test
+  void aJobGivesUpOnAKeyThatStaysLocked() {
+    Runnable unlock = redis.groups.lock(3, c);
+    large.send(setAll("new"));
+
+    redis.advance(Duration.ofSeconds(65));
+
+    assertThat(ReplyText.of(large.take().getFirst())).contains("TRYAGAIN", "stayed locked");
+    unlock.run();
   }
 }
