@@ -11,7 +11,7 @@ import dev.flotilla.slot.Slots;
  * resolver send such steps. No entry's result depends on it. Thread-safe.
  */
 final class ResolveThrottle {
-  /** Of all groups together. */
+  /** The message rate that all groups share. */
   private static final int MESSAGES_PER_SECOND = 10_000;
 
   /** The messages of this time fit a subscriber's buffer, so most transactions never wait. */

@@ -122,7 +122,7 @@ public final class IntentTable {
     return created.isEmpty() ? null : on(Slots.of(created.getFirst()), created.getFirst());
   }
 
-  /** For each header in these slots that writes to the database, when it got its first. */
+  /** The time of the first write of each header in these slots that changes the database. */
   public LongStream writtenAtMillis(int database, IntPredicate slots) {
     return bySlot.entrySet().stream()
         .filter(slot -> slots.test(slot.getKey()))

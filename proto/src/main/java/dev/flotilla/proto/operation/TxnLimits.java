@@ -55,7 +55,7 @@ public final class TxnLimits {
   /** Keeps a fence far from overflow. */
   public static final long MAX_BALLOT = 1L << 62;
 
-  /** Of each large transaction. No ordinary one waits for a lower ballot while it holds locks. */
+  /** The ballot of all large transactions. An ordinary one that meets it releases its locks. */
   public static final long LARGE_BALLOT = 1;
 
   /** Of the note of one write. */

@@ -97,7 +97,7 @@ final class BatchWorkspace {
     this.waitsForKeys = waitsForPages;
   }
 
-  /** For a large job. */
+  /** Creates the workspace of a large job. */
   BatchWorkspace(
       LaneContext context,
       LockingReader locking,

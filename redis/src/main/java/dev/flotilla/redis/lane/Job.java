@@ -159,7 +159,7 @@ public final class Job {
         || (source.isClosed() && mayBlock());
   }
 
-  /** Like {@link #isCancelled}, for a large job that has begun, and so outlives its client. */
+  /** Like {@link #isCancelled}, but a running large job continues if its client disconnects. */
   boolean mustNotCommit() {
     return auditFailed || (source.isClosed() && mayBlock());
   }

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a job that has outgrown an ordinary transaction to its reply, under two-phase locking. Once
- * begun, it goes on even if its client leaves: a client that always times out first could otherwise
- * never clear its backlog.
+ * started, it continues even if its client disconnects: a client that always times out first could
+ * otherwise never clear its backlog.
  */
 final class LargeJob {
   /**
@@ -44,7 +44,7 @@ final class LargeJob {
   private static final int MANY_KEYS = 300;
   private static final int MAX_ABORTS = 3;
 
-  /** It doubles with each abort, so that an overloaded balancer finishes too. */
+  /** The lease doubles with each abort, so that an overloaded balancer finishes too. */
   private static final int FIRST_LEASE_MILLIS = 5_000;
 
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -41,7 +41,7 @@ public final class AttemptFailure extends RuntimeException {
     return new AttemptFailure(Kind.ABORTED, "its transaction has lost its locks");
   }
 
-  /** For a step that a state machine has refused for good. */
+  /** The failure of a step that a state machine has refused permanently. */
   static AttemptFailure of(StepAnswer answer) {
     return answer.result().getStatus() != Status.STATUS_FENCED
             && KvAnswer.of(answer.group(), answer.term(), answer.result()) instanceof Failed failed

@@ -18,7 +18,7 @@ public final class LargeJobMemory implements JobLimits {
   private long scriptBytes;
   private long replyBytes;
 
-  // Of the running command.
+  // The memory that the running command holds.
   private long elementBytes;
   private long pageBytes;
 

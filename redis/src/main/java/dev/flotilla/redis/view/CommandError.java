@@ -26,7 +26,7 @@ public final class CommandError extends RuntimeException {
     this.reply = reply;
   }
 
-  /** For a limit that, as in Redis, fails only one command of a MULTI or script. */
+  /** The error for a limit that, as in Redis, fails only one command of a MULTI or script. */
   public static CommandError exceeding(RedisLimit limit, String text) {
     CommandError error = new CommandError(text);
     error.exceeded = new LimitExceeded(limit, text);

@@ -61,7 +61,7 @@ public final class RangeDelete {
     this.timer = timer;
   }
 
-  /** For a service that reaches the groups directly. */
+  /** Creates a deletion for a service that reaches the groups directly. */
   public RangeDelete(
       KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this(router, new MergingScan(router, ticker, timer), ticker, timer);
