@@ -19,8 +19,6 @@ final class BulkWriter implements KvEngine.KvWrites {
   /** What the heap needs for an array and a reference to it. */
   private static final int OVERHEAD_BYTES = 24;
 
-  private static final byte[] EMPTY = new byte[0];
-
   private final KvEngine engine;
   private final List<byte[]> keys = new ArrayList<>();
   private final List<byte[]> values = new ArrayList<>();
@@ -43,11 +41,6 @@ final class BulkWriter implements KvEngine.KvWrites {
     keys.add(key);
     values.add(value);
     batchBytes += key.length + value.length + OVERHEAD_BYTES;
-  }
-
-  /** Adds an entry without a value. */
-  void index(byte[] key) {
-    index(key, EMPTY);
   }
 
   void index(byte[] key, byte[] value) {

@@ -1,11 +1,14 @@
 package dev.flotilla.kv;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.move.Transfer.Phase;
 import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.PartRecord;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordKeys;
@@ -13,6 +16,7 @@ import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 
 /**
@@ -141,6 +145,31 @@ public final class KvCopy {
           return true;
         });
     return largest[0];
+  }
+
+  /**
+   * Visits a slot's keys that begin with a prefix, including expired ones that are still stored.
+   */
+  public void forEachKey(int slot, ByteString prefix, BiConsumer<ByteString, DataRecord> visitor) {
+    byte[] from = KeyCodec.data(slot, prefix);
+    engine.scan(
+        from,
+        RecordKeys.afterArea(slot),
+        (key, value) -> {
+          boolean matches =
+              key.length >= from.length && Arrays.equals(key, 0, from.length, from, 0, from.length);
+          if (matches) {
+            visitor.accept(KeyCodec.userKey(key), DataRecord.parse(value));
+          }
+          return matches;
+        });
+  }
+
+  /** Returns one part of a collection; empty if the collection has no such part. */
+  public ByteString part(int slot, DataRecord root, long number) {
+    byte[] stored =
+        root.parts() == null ? null : engine.get(KeyCodec.part(slot, root.parts(), number));
+    return stored == null ? ByteString.EMPTY : PartRecord.parse(stored).content();
   }
 
   /** How many stored keys have a deadline at this time or before. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
@@ -43,6 +44,7 @@ public record KvRestore(
     List<SlotRange> slots,
     long ttlShiftMillis,
     long lastMoveId) {
+  private static final byte[] EMPTY = new byte[0];
 
   /** How many locked keys belonged to transactions that had committed, and how many did not. */
   public record Ended(int applied, int dropped) {}
@@ -142,17 +144,24 @@ public record KvRestore(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
     RecordKind kind = RecordKind.of(key);
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
+    account(key, value, state, writer::index);
+    writer.put(key, value.bytes());
+  }
+
+  /** Counts a record that is written past the state, and passes on its index entries. */
+  static void account(
+      byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {
+    RecordKind kind = RecordKind.of(key);
     state.count(kind.countedKeys(), kind.countedBytes(key, value));
     if (value instanceof DataRecord record) {
       state.counters().replacing(key, null, record);
     }
-    kind.forEachIndexKey(key, value, writer::index);
-    state.summaries().add(key, value, writer::index);
+    kind.forEachIndexKey(key, value, indexKey -> index.accept(indexKey, EMPTY));
+    state.summaries().add(key, value, index);
     state.addToDigest(StateDigest.change(key, null, value.bytes()));
-    writer.put(key, value.bytes());
   }
 
-  private void finish(KvState state) {
+  void finish(KvState state) {
     OwnedSlots table = OwnedSlots.of(epoch, settings, slots);
     table.forEachOwned(slot -> state.raiseRevision(slot, origin.index()));
     state.assign(table);

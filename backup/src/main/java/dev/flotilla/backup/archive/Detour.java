@@ -1,5 +1,6 @@
 package dev.flotilla.backup.archive;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
@@ -68,6 +69,12 @@ public final class Detour {
       return archive.choose(new RestoreGoal.Label(point.cut().getMillis()), List.of(intact));
     }
     throw refusal(damage.get(), found, point.cut().getMillis());
+  }
+
+  /** See {@link RollForward#to}. */
+  public RestorePoint rollForward(RestorePoint cut, long millis, ByteString prefix)
+      throws IOException {
+    return RollForward.to(millis, prefix, cut, archive, generation(cut.generation()));
   }
 
   /** Reads a point, and begins again on another way to it whenever an object is bad. */

@@ -1,5 +1,6 @@
 package dev.flotilla.backup.restore;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Detour;
 import dev.flotilla.backup.archive.RestoreGoal;
@@ -9,6 +10,7 @@ import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
 import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.archive.v1.GroupBackup;
 import dev.flotilla.proto.client.v1.GroupKind;
 import java.io.IOException;
@@ -27,7 +29,8 @@ public final class ArchiveSource implements RestoreSource {
   private final Archive archive;
   private final Runnable release;
   private final Detour detour;
-  private final RestorePoint point;
+  private final boolean hasWholeTransactions;
+  private RestorePoint point;
   private @Nullable ReplayedGroups replayed;
 
   private ArchiveSource(Archive archive, Runnable release, Detour detour, RestorePoint point) {
@@ -35,6 +38,7 @@ public final class ArchiveSource implements RestoreSource {
     this.archive = archive;
     this.release = release;
     this.point = point;
+    hasWholeTransactions = point.consistent();
   }
 
   /**
@@ -52,6 +56,11 @@ public final class ArchiveSource implements RestoreSource {
       release.run();
       throw e;
     }
+  }
+
+  /** Moves on from the chosen cut to the time at which the deletion of a prefix began. */
+  public void rollForward(long millis, ByteString prefix) throws IOException {
+    point = detour.rollForward(point, millis, prefix);
   }
 
   @Override
@@ -85,7 +94,7 @@ public final class ArchiveSource implements RestoreSource {
 
   @Override
   public List<String> notices() {
-    return point.consistent()
+    return hasWholeTransactions
         ? point.notices()
         : Stream.concat(point.notices().stream(), Stream.of(NO_CUT)).toList();
   }
@@ -104,6 +113,13 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
+  public RestoredCluster rebuild(
+      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      throws IOException {
+    return Rebuild.of(replay(workspace, progress), founded, options, workspace, progress);
+  }
+
+  /** Returns the groups at the point. Closing the source closes them. */
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     replayed = detour.read(point, way -> ReplayedGroups.of(archive, way, workspace, progress));
     return replayed.all();

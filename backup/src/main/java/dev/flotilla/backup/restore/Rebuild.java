@@ -9,20 +9,20 @@ import dev.flotilla.control.backup.BackupRecords;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.CutDecisions;
+import dev.flotilla.kv.KvBulkLoad;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvRestore;
 import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.engine.ExternalSorter;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.mvcc.MvccRestore;
 import dev.flotilla.proto.access.v1.AccessTable;
-import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.stream.IntStream;
+import java.util.function.Consumer;
 
 /**
  * Builds the states of a new cluster from replayed groups. Slots go to their owners on the new
@@ -39,6 +39,12 @@ import java.util.stream.IntStream;
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
+  private static final int SORT_BYTES = 16 << 20;
+
+  /** Returns an engine with the keys of a new group of the kind {@code kv}. */
+  private interface Filler {
+    KvEngine fill(GroupLayout group, KvRestore restore) throws IOException;
+  }
 
   /**
    * @param stateMillis the time of the replayed state
@@ -93,11 +99,41 @@ public final class Rebuild {
       throws IOException {
     requireKeyspaces(old.stream().filter(g -> !g.isKv()).map(Replay::name).toList(), founded);
     Rebuild rebuild = new Rebuild(old, founded, options, workspace, progress);
-    try {
-      return rebuild.build();
-    } catch (IOException | RuntimeException e) {
-      rebuild.opened.forEach(KvEngine::close);
-      throw e;
+    rebuild.slots.requireAll(old);
+    rebuild.requireLevel();
+    long bytes = rebuild.slots.groups().values().stream().mapToLong(KvCopy::keyBytes).sum();
+    return rebuild.build(bytes, rebuild::copySlots);
+  }
+
+  /**
+   * Builds a cluster from keys that have no groups yet, such as those of RDB files.
+   *
+   * @param keys adds all keys to the load
+   * @param duplicates see {@link KvBulkLoad#build}
+   */
+  public static RestoredCluster ofKeys(
+      Consumer<KvBulkLoad> keys,
+      Consumer<ByteString> duplicates,
+      ClusterState founded,
+      Options options,
+      Workspace workspace,
+      ProgressMeter progress)
+      throws IOException {
+    Rebuild rebuild = new Rebuild(List.of(), founded, options, workspace, progress);
+    String folder = workspace.emptyFolder("sorted");
+    try (KvBulkLoad load =
+        new KvBulkLoad(
+            name -> new ExternalSorter(workspace.disk(), folder + "/" + name, SORT_BYTES),
+            founded.slots()::groupOf,
+            rebuild.origin.index())) {
+      keys.accept(load);
+      return rebuild.build(
+          load.bytes(),
+          (group, restore) -> {
+            KvEngine engine = rebuild.newEngine(group);
+            load.build(group.getId(), restore, engine, duplicates, progress::advance);
+            return engine;
+          });
     }
   }
 
@@ -146,16 +182,22 @@ public final class Rebuild {
     return merged;
   }
 
-  private RestoredCluster build() throws IOException {
-    requireAllSlots();
-    requireLevel();
+  private RestoredCluster build(long bytes, Filler filler) throws IOException {
+    try {
+      return buildGroups(bytes, filler);
+    } catch (IOException | RuntimeException e) {
+      opened.forEach(KvEngine::close);
+      throw e;
+    }
+  }
+
+  private RestoredCluster buildGroups(long bytes, Filler filler) throws IOException {
     AccessTable access =
         AccessTable.parseFrom(inOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY));
-    progress.begin(
-        "building the groups", slots.groups().values().stream().mapToLong(KvCopy::keyBytes).sum());
+    progress.begin("building the groups", bytes);
     for (GroupLayout group : founded.groups().values()) {
       if (isKv(group)) {
-        buildKv(group);
+        buildKv(group, filler);
       } else if (!isMeta(group)) {
         buildKeyspace(group);
       }
@@ -186,31 +228,6 @@ public final class Rebuild {
     return keyspace(GroupView.META).flatMap(meta -> MvccRestore.valueOf(meta.engine(), key));
   }
 
-  /** A slot may be nowhere only if its first owner had not started yet. */
-  private void requireAllSlots() throws IOException {
-    Optional<ByteString> stored = inOldMeta(StateKeys.SLOTS);
-    if (stored.isEmpty()) {
-      return;
-    }
-    ClusterLayout table = ClusterLayout.parseFrom(stored.get());
-    List<Integer> unstarted =
-        slots.groups().entrySet().stream()
-            .filter(group -> group.getValue().epoch() == 0)
-            .map(group -> group.getKey().group())
-            .toList();
-    int[] missing =
-        IntStream.range(0, Slots.COUNT)
-            .filter(slot -> slots.of(slot).isEmpty())
-            .filter(slot -> !unstarted.contains(table.getSlotOwners(slot)))
-            .toArray();
-    if (missing.length > 0) {
-      throw new RestoreRefusedException(
-          "no group has the keys of %d slots at that point; the first is slot %d"
-              .formatted(missing.length, missing[0]),
-          "Choose a time or a backup with --to.");
-    }
-  }
-
   /** Nodes that know no transactions would misread their records and the answers in sessions. */
   private void requireLevel() throws IOException {
     int level =
@@ -223,7 +240,7 @@ public final class Rebuild {
     }
   }
 
-  private void buildKv(GroupLayout group) throws IOException {
+  private void buildKv(GroupLayout group, Filler filler) throws IOException {
     long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
     long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
     KvRestore restore =
@@ -234,6 +251,16 @@ public final class Rebuild {
             founded.slots().ranges(group.getId()),
             shiftMillis,
             0);
+    KvEngine engine = filler.fill(group, restore);
+    if (founded.level() >= Levels.V0_4) {
+      restore.endTransactions(engine, decisions);
+    }
+    KvCopy result = new KvCopy(engine);
+    expiredKeys += result.expiredBy(Math.max(nowMillis, result.clockMillis()));
+    built.add(new RestoredCluster.Group(group, engine, result.keys(), result.keyBytes()));
+  }
+
+  private KvEngine copySlots(GroupLayout group, KvRestore restore) throws IOException {
     KvEngine engine = null;
     for (Map.Entry<Replay, KvCopy> candidate : slots.groups().entrySet()) {
       KvCopy copy = candidate.getValue();
@@ -247,12 +274,7 @@ public final class Rebuild {
       engine = newEngine(group);
       restore.build(engine, slots::of, progress::advance);
     }
-    if (founded.level() >= Levels.V0_4) {
-      restore.endTransactions(engine, decisions);
-    }
-    KvCopy result = new KvCopy(engine);
-    expiredKeys += result.expiredBy(Math.max(nowMillis, result.clockMillis()));
-    built.add(new RestoredCluster.Group(group, engine, result.keys(), result.keyBytes()));
+    return engine;
   }
 
   private void buildKeyspace(GroupLayout group) throws IOException {

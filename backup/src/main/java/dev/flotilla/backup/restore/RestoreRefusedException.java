@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class RestoreRefusedException extends IOException {
   private final String advice;
 
-  RestoreRefusedException(String message, String advice) {
+  public RestoreRefusedException(String message, String advice) {
     super(message);
     this.advice = advice;
   }

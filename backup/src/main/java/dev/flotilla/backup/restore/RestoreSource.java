@@ -1,12 +1,12 @@
 package dev.flotilla.backup.restore;
 
 import dev.flotilla.backup.progress.ProgressMeter;
-import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.control.state.ClusterState;
 import java.io.IOException;
 import java.util.List;
 
-/** One point of a backup target, or the file of {@code etcdctl snapshot save}. */
+/** One point of a backup target, the file of {@code etcdctl snapshot save}, or RDB files. */
 public interface RestoreSource extends AutoCloseable {
   /** Names the point. Two runs have the same text exactly if they restore the same. */
   String description();
@@ -32,11 +32,13 @@ public interface RestoreSource extends AutoCloseable {
   /** The names of the groups of the kind {@code mvcc}. */
   List<String> keyspaces();
 
-  /** Reads and checks all that {@link #replay} would read, without room on a disk. */
+  /** Reads and checks all that {@link #rebuild} would read, without room on a disk. */
   void readThrough() throws IOException;
 
-  /** The groups at the point. Closing the source closes them. */
-  List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException;
+  /** Builds the new cluster's groups. The source must stay open while they are used. */
+  RestoredCluster rebuild(
+      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      throws IOException;
 
   @Override
   void close();

@@ -1,13 +1,20 @@
 package dev.flotilla.backup.restore;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.KvCopy;
+import dev.flotilla.mvcc.MvccRestore;
+import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.slot.Slots;
+import java.io.IOException;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,5 +77,34 @@ final class SlotSources {
       highest = Math.max(highest, revision);
     }
     return highest;
+  }
+
+  /** Refuses a state that lacks a slot, unless the slot's first owner had not started yet. */
+  void requireAll(List<Replay> replayed) throws IOException {
+    Optional<ByteString> stored =
+        replayed.stream()
+            .filter(group -> !group.isKv() && group.name().equals(GroupView.META))
+            .findFirst()
+            .flatMap(meta -> MvccRestore.valueOf(meta.engine(), StateKeys.SLOTS));
+    if (stored.isEmpty()) {
+      return;
+    }
+    ClusterLayout table = ClusterLayout.parseFrom(stored.get());
+    List<Integer> unstarted =
+        groups.entrySet().stream()
+            .filter(group -> group.getValue().epoch() == 0)
+            .map(group -> group.getKey().group())
+            .toList();
+    int[] missing =
+        IntStream.range(0, Slots.COUNT)
+            .filter(slot -> of(slot).isEmpty())
+            .filter(slot -> !unstarted.contains(table.getSlotOwners(slot)))
+            .toArray();
+    if (missing.length > 0) {
+      throw new RestoreRefusedException(
+          "no group has the keys of %d slots at that point; the first is slot %d"
+              .formatted(missing.length, missing[0]),
+          "Choose a time or a backup with --to.");
+    }
   }
 }

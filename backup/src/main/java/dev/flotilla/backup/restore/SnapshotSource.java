@@ -4,6 +4,7 @@ import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.control.source.EtcdSnapshotFile;
+import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.source.v1.EtcdSnapshotHeader;
 import dev.flotilla.raft.env.Disk;
@@ -81,7 +82,13 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   @Override
-  public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
+  public RestoredCluster rebuild(
+      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      throws IOException {
+    return Rebuild.of(replay(workspace, progress), founded, options, workspace, progress);
+  }
+
+  private List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     String folder = workspace.emptyFolder("download");
     progress.begin("reading the snapshot", Files.size(file));
     try (InputStream in = open()) {

@@ -3,6 +3,7 @@ package dev.flotilla.backup.restore;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
@@ -135,9 +136,34 @@ final class RecordedCluster {
   static RecordedCluster restore(
       List<Replay> old, Workspace workspace, int kvGroups, Rebuild.Options options)
       throws IOException {
-    RecordedCluster cluster = new RecordedCluster(genesis(kvGroups).state());
-    try (RestoredCluster built =
-        Rebuild.of(old, cluster.founded, options, workspace, ProgressMeter.silent())) {
+    ClusterState founded = genesis(kvGroups).state();
+    return start(
+        Rebuild.of(old, founded, options, workspace, ProgressMeter.silent()),
+        founded,
+        workspace,
+        options);
+  }
+
+  /** Reads the values that an undelete would find. */
+  static SortedMap<String, String> undelete(List<Replay> old, Workspace workspace, String prefix)
+      throws IOException {
+    SortedMap<String, String> values = new TreeMap<>();
+    try (BackupKeys keys = new BackupKeys(old, workspace, ProgressMeter.silent())) {
+      for (int slot = 0; slot < Slots.COUNT; slot++) {
+        keys.forEach(
+            slot,
+            ByteString.copyFromUtf8(prefix),
+            (key, record) -> values.put(key.toStringUtf8(), record.value().toStringUtf8()));
+      }
+    }
+    return values;
+  }
+
+  static RecordedCluster start(
+      RestoredCluster built, ClusterState founded, Workspace workspace, Rebuild.Options options)
+      throws IOException {
+    RecordedCluster cluster = new RecordedCluster(founded);
+    try (built) {
       for (var seed : built.seeds(workspace, "a test")) {
         int id = seed.seed().getGroup();
         var engine = workspace.newEngine("running/" + id);

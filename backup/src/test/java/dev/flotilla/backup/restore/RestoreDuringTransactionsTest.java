@@ -176,14 +176,16 @@ final class RestoreDuringTransactionsTest {
     return RecordedCluster.restore(old, workspace, groups, RecordedCluster.at(START_MILLIS + 1));
   }
 
+  private Map<String, String> balances(boolean hasPaid) {
+    return hasPaid
+        ? Map.of(payer, "80", payee, "110", newcomer, "10")
+        : Map.of(payer, "100", payee, "100");
+  }
+
   private void assertWhole(RecordedCluster restored, boolean hasPaid) {
     Map<String, String> values = new TreeMap<>();
     restored.content().forEach((key, info) -> values.put(key, info.getValue().toStringUtf8()));
-    assertThat(values)
-        .isEqualTo(
-            hasPaid
-                ? Map.of(payer, "80", payee, "110", newcomer, "10")
-                : Map.of(payer, "100", payee, "100"));
+    assertThat(values).isEqualTo(balances(hasPaid));
     var sharded = restored.groups.headMap(RecordedCluster.ETCD).values();
     assertThat(sharded).allMatch(group -> group.machine.unfinished().isEmpty());
     assertThat(sharded.stream().mapToLong(group -> group.machine.size().keys()).sum())
@@ -193,6 +195,11 @@ final class RestoreDuringTransactionsTest {
   private void assertEveryCutIsWhole(int groups) throws IOException {
     for (Moment cut : moments) {
       assertWhole(restore(cut, groups), cut.paid);
+      Workspace workspace = RecordedCluster.workspace();
+      List<Replay> old =
+          List.of(first.replay(workspace, cut.first), second.replay(workspace, cut.second));
+      assertThat(RecordedCluster.undelete(old, workspace, "account/"))
+          .isEqualTo(balances(cut.paid));
     }
   }
 

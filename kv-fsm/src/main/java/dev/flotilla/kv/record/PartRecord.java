@@ -12,7 +12,7 @@ public record PartRecord(byte[] bytes) implements RecordValue {
     return new PartRecord(writer.writeBytes(content).toArray());
   }
 
-  static PartRecord parse(byte[] bytes) {
+  public static PartRecord parse(byte[] bytes) {
     var unused = new RecordReader(bytes, RecordFormat.VERSION); // checks the version
     return new PartRecord(bytes);
   }
@@ -22,7 +22,7 @@ public record PartRecord(byte[] bytes) implements RecordValue {
     return bytes.length - 1;
   }
 
-  ByteString content() {
+  public ByteString content() {
     return UnsafeByteOperations.unsafeWrap(bytes, 1, valueBytes());
   }
 }

@@ -260,8 +260,7 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreSource source, ClusterState founded, Workspace workspace, ProgressMeter progress)
       throws IOException {
     RestoredCluster built =
-        Rebuild.of(
-            source.replay(workspace, progress),
+        source.rebuild(
             founded,
             new Rebuild.Options(
                 ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),

@@ -1,0 +1,174 @@
+package dev.flotilla.backup.archive;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.archive.v1.CutPosition;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * Chooses where each group's log ends, at a time between two cuts. Timestamps alone are not enough,
+ * because the clocks of groups and balancers differ a little:
+ *
+ * <ul>
+ *   <li>The first deletes of a flush may be stamped before the time at which it began. So the time
+ *       moves back to the first delete of that form within the tolerance.
+ *   <li>A step of two-phase commit may be stamped before a step that caused it. So a log is rolled
+ *       back until it has no step whose cause is missing, as in rollback recovery.
+ * </ul>
+ */
+final class RecoveryLine {
+  private static final long CLOCK_TOLERANCE_MILLIS = 1_000;
+
+  /** Limits the memory for entries and steps to about 50 MiB. */
+  private static final int MAX_ITEMS = 400_000;
+
+  private enum Phase {
+    PREPARE,
+    COMMIT,
+    RESOLVE,
+    FORGET
+  }
+
+  private record Position(int group, long index, long term, long stampMillis) {}
+
+  private record Step(Position position, Phase phase) {}
+
+  private final long wantedMillis;
+  private final ByteString prefix;
+  private final Map<Integer, List<Position>> logs = new TreeMap<>();
+  private final Map<Attempt, List<Step>> attempts = new LinkedHashMap<>();
+  private long millis;
+  private int items;
+
+  /**
+   * @param prefix the keys whose deletion must come after the line
+   */
+  RecoveryLine(long wantedMillis, ByteString prefix) {
+    this.wantedMillis = wantedMillis;
+    this.prefix = prefix;
+    millis = wantedMillis;
+  }
+
+  /** Takes the next entries of a group of the kind {@code kv}, from one cut up to the next. */
+  void add(ArchivedEntries next) throws ArchiveException {
+    for (CommittedEntry entry : next.entries()) {
+      if (++items > MAX_ITEMS) {
+        throw ArchiveException.refused("there are too many writes between two cuts");
+      }
+      Position at = new Position(next.group(), entry.index(), entry.term(), entry.stampMillis());
+      logs.computeIfAbsent(next.group(), _ -> new ArrayList<>()).add(at);
+      for (byte[] bytes : entry.commands()) {
+        Command command = Messages.parse(Command.parser(), bytes);
+        if (command != null) {
+          inspect(command, at);
+        }
+      }
+    }
+  }
+
+  private void inspect(Command command, Position at) {
+    switch (command.getOpCase()) {
+      case BATCH -> command.getBatch().getCommandsList().forEach(inner -> inspect(inner, at));
+      case DELETE -> {
+        // A flush sends unconditional deletes, whereas Redis's DEL has a condition.
+        if (!command.getDelete().hasCondition()
+            && command.getDelete().getKey().startsWith(prefix)
+            && at.stampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
+          millis = Math.min(millis, at.stampMillis);
+        }
+      }
+      case PREPARE -> addStep(command.getPrepare().getAttempt(), at, Phase.PREPARE);
+      case LARGE_STEP -> addStep(command.getLargeStep().getAttempt(), at, Phase.PREPARE);
+      case COMMIT -> {
+        if (command.getCommit().getLocksCount() > 0) {
+          addStep(command.getCommit().getAttempt(), at, Phase.COMMIT);
+        }
+      }
+      case RESOLVE -> addStep(command.getResolve().getAttempt(), at, Phase.RESOLVE);
+      case FORGET ->
+          command
+              .getForget()
+              .getAttemptsList()
+              .forEach(attempt -> addStep(attempt, at, Phase.FORGET));
+      default -> {}
+    }
+  }
+
+  private void addStep(Attempt attempt, Position at, Phase phase) {
+    items++;
+    attempts.computeIfAbsent(attempt, _ -> new ArrayList<>()).add(new Step(at, phase));
+  }
+
+  /**
+   * Moves the earlier cut forward to the line. Every entry stamped before its label is included.
+   */
+  ArchivedCut advance(ArchivedCut cut) {
+    long endMillis = millis;
+    for (List<Position> log : logs.values()) {
+      log.stream().filter(at -> at.stampMillis >= endMillis).findFirst().ifPresent(this::truncate);
+    }
+    // Each round but the last shortens a log, so the loop ends.
+    for (boolean changed = true; changed; ) {
+      changed = false;
+      for (List<Step> steps : attempts.values()) {
+        changed |= rollBack(steps);
+      }
+    }
+    ArchivedCut.Builder line =
+        ArchivedCut.newBuilder().setMillis(Math.max(cut.getMillis(), millis));
+    for (CutPosition start : cut.getPositionsList()) {
+      List<Position> log = logs.getOrDefault(start.getGroup(), List.of());
+      line.addPositions(
+          log.isEmpty()
+              ? start
+              : start.toBuilder()
+                  .setIndex(log.getLast().index)
+                  .setTerm(log.getLast().term)
+                  .clearStateHash()
+                  .build());
+    }
+    return line.build();
+  }
+
+  /** Drops an attempt's steps that follow a missing phase, and returns whether there were any. */
+  private boolean rollBack(List<Step> steps) {
+    Phase missing =
+        steps.stream()
+            .filter(step -> !includes(step.position))
+            .map(Step::phase)
+            .min(Comparator.naturalOrder())
+            .orElse(Phase.FORGET);
+    List<Step> orphans =
+        steps.stream()
+            .filter(step -> step.phase.compareTo(missing) > 0 && includes(step.position))
+            .toList();
+    orphans.forEach(step -> truncate(step.position));
+    return !orphans.isEmpty();
+  }
+
+  private boolean includes(Position at) {
+    List<Position> log = logOf(at);
+    return !log.isEmpty() && at.index <= log.getLast().index;
+  }
+
+  private void truncate(Position from) {
+    while (includes(from)) {
+      millis = Math.min(millis, logOf(from).removeLast().stampMillis);
+    }
+  }
+
+  private List<Position> logOf(Position at) {
+    return Objects.requireNonNull(logs.get(at.group));
+  }
+}

@@ -1,0 +1,103 @@
+package dev.flotilla.backup.archive;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.backup.format.CutTime;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.proto.archive.v1.ArchivedCut;
+import dev.flotilla.proto.archive.v1.GroupBackup;
+import dev.flotilla.proto.client.v1.GroupKind;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Extends a cut by the sharded writes up to a time, so that an undelete also finds the keys of the
+ * last seconds before a deletion. Keyspaces stay at the cut.
+ */
+final class RollForward {
+  private RollForward() {}
+
+  /**
+   * Returns the later point, or else the cut with a notice that gives the reason.
+   *
+   * @param cut the newest cut at or before the time
+   * @param prefix the keys whose deletion began at that time
+   */
+  static RestorePoint to(
+      long millis, ByteString prefix, RestorePoint cut, Archive archive, Generation generation)
+      throws IOException {
+    if (millis <= CutTime.of(cut.cut())) {
+      return cut;
+    }
+    try {
+      if (CutTime.of(cut.cut()) != cut.cut().getMillis()) {
+        throw ArchiveException.refused("the cluster's time was ahead of the clocks");
+      }
+      RestorePoint next = nextCut(cut, archive, generation);
+      RecoveryLine line = new RecoveryLine(millis, prefix);
+      archive.readLog(
+          withRecentSegments(next), startsAt(cut, next), ProgressMeter.silent(), line::add);
+      return new RestorePoint(
+          cut.generation(),
+          cut.backup(),
+          line.advance(cut.cut()),
+          false,
+          next.segments(),
+          cut.notices());
+    } catch (ArchiveException e) {
+      return cut.with(
+          List.of(
+              "The writes after %s are left out: %s."
+                  .formatted(Instant.ofEpochMilli(CutTime.of(cut.cut())), e.getMessage())));
+    }
+  }
+
+  private static RestorePoint nextCut(RestorePoint point, Archive archive, Generation generation)
+      throws ArchiveException {
+    long label = point.cut().getMillis();
+    List<StoredSegment> log = new ArrayList<>();
+    for (StoredSegment segment : generation.logAfter(point.backup())) {
+      log.add(segment);
+      if (segment.name().lastCutMillis() > label) {
+        for (ArchivedCut cut : SegmentReader.read(archive.store(), segment.name()).getCutsList()) {
+          if (cut.getMillis() > label) {
+            return new RestorePoint(point.generation(), point.backup(), cut, true, log);
+          }
+        }
+      }
+    }
+    throw ArchiveException.refused("the archived log ends there");
+  }
+
+  /** Leaves out the segments that were written long before the previous cut. */
+  private static RestorePoint withRecentSegments(RestorePoint point) {
+    long since = point.cut().getMillis() - 2 * RestorableRange.MAX_CUT_DISTANCE_MILLIS;
+    List<StoredSegment> recent =
+        point.segments().reversed().stream()
+            .takeWhile(it -> !it.name().hasCuts() || it.name().lastCutMillis() >= since)
+            .toList()
+            .reversed();
+    return new RestorePoint(point.generation(), point.backup(), point.cut(), true, recent);
+  }
+
+  /** Describes the sharded groups as if they had checkpoints at the cut. */
+  private static List<GroupBackup> startsAt(RestorePoint cut, RestorePoint next)
+      throws ArchiveException {
+    if (!Set.copyOf(cut.groups()).equals(Set.copyOf(next.groups()))) {
+      throw ArchiveException.refused("a group was added or removed then");
+    }
+    return cut.groups().stream()
+        .filter(group -> group.getKind() != GroupKind.GROUP_KIND_MVCC)
+        .map(group -> cut.position(group.getGroup()).orElseThrow())
+        .map(at ->
+            GroupBackup.newBuilder()
+                .setGroup(at.getGroup())
+                .setIndex(at.getIndex())
+                .setTerm(at.getTerm())
+                .build())
+        .toList();
+  }
+}

@@ -1,0 +1,100 @@
+package dev.flotilla.backup.restore;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.kv.CutDecisions;
+import dev.flotilla.kv.KvCopy;
+import dev.flotilla.kv.KvRestore;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.slot.SlotRange;
+import dev.flotilla.slot.Slots;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/**
+ * Reads the sharded keys of replayed groups, without a cluster. Moves and transactions that were in
+ * flight end as they do in a restore. Only the groups that take part in a move are copied.
+ */
+public final class BackupKeys implements AutoCloseable {
+  private final KvEngine moved;
+  private final KvCopy[] groupOfSlot = new KvCopy[Slots.COUNT];
+
+  /**
+   * @param replayed the groups, which are changed, and must stay open while their keys are read
+   */
+  public BackupKeys(List<Replay> replayed, Workspace workspace, ProgressMeter progress)
+      throws IOException {
+    SlotSources sources = new SlotSources(replayed);
+    sources.requireAll(replayed);
+    moved = workspace.newEngine("moved");
+    try {
+      resolve(sources, progress);
+    } catch (RuntimeException e) {
+      moved.close();
+      throw e;
+    }
+  }
+
+  private void resolve(SlotSources sources, ProgressMeter progress) {
+    CutDecisions decisions = CutDecisions.of(sources::of);
+    AppliedPosition origin = new AppliedPosition(sources.highestNumber() + 1, 1);
+    BitSet remaining = new BitSet();
+    remaining.set(0, Slots.COUNT);
+    long remainingBytes = 0;
+    for (Map.Entry<Replay, KvCopy> group : sources.groups().entrySet()) {
+      KvCopy copy = group.getValue();
+      KvRestore restore = restoreOf(copy.owned(), origin);
+      if (restore.canReuse(copy) && sources.suppliesOnlyItself(copy)) {
+        remaining.andNot(copy.owned());
+        restore.reuse(group.getKey().engine());
+        open(restore, group.getKey().engine(), decisions);
+      } else {
+        remainingBytes += copy.keyBytes();
+      }
+    }
+    progress.begin("finishing moves", remainingBytes);
+    KvRestore restore = restoreOf(remaining, origin);
+    restore.build(moved, sources::of, progress::advance);
+    open(restore, moved, decisions);
+    progress.end();
+  }
+
+  private static KvRestore restoreOf(BitSet slots, AppliedPosition origin) {
+    List<SlotRange> ranges =
+        slots.stream().mapToObj(slot -> new SlotRange(slot, slot + 1)).toList();
+    return new KvRestore(origin, origin.index(), KvSettings.DEFAULT, ranges, 0, 0);
+  }
+
+  private void open(KvRestore restore, KvEngine engine, CutDecisions decisions) {
+    restore.endTransactions(engine, decisions);
+    KvCopy group = new KvCopy(engine);
+    group.owned().stream().forEach(slot -> groupOfSlot[slot] = group);
+  }
+
+  /**
+   * Visits a slot's keys that begin with a prefix, including expired ones that are still stored.
+   * Records are stored by slot, so this order reads the disk sequentially.
+   */
+  public void forEach(int slot, ByteString prefix, BiConsumer<ByteString, DataRecord> visitor) {
+    groupOfSlot[slot].forEachKey(slot, prefix, visitor);
+  }
+
+  /** Returns one part of a collection; empty if the collection has no such part. */
+  public ByteString part(ByteString key, DataRecord root, long number) {
+    int slot = Slots.of(key);
+    return groupOfSlot[slot].part(slot, root, number);
+  }
+
+  @Override
+  public void close() {
+    moved.close();
+  }
+}

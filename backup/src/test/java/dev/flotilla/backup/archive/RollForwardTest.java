@@ -1,0 +1,104 @@
+package dev.flotilla.backup.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.fixture.ArchiveRig;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Batch;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.Forget;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Tick;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Each test writes between two cuts, and counts the entries that the groups 1 and 2 gain. */
+final class RollForwardTest {
+  private static final Attempt ATTEMPT = Attempt.newBuilder().setBallot(1).build();
+  private static final Command.Builder TICK =
+      Command.newBuilder().setTick(Tick.getDefaultInstance());
+
+  private final ArchiveRig rig = new ArchiveRig();
+  private final long start;
+
+  RollForwardTest() throws IOException {
+    rig.cluster.kind = GroupKind.GROUP_KIND_KV;
+    rig.start();
+    rig.rounds(2);
+    start = rig.cluster.wallMillis();
+  }
+
+  private void write(int group, long millis, Command.Builder command) {
+    rig.cluster.lead = Duration.ofMillis(millis);
+    rig.cluster.write(group, command.build().toByteString());
+    rig.cluster.lead = Duration.ZERO;
+  }
+
+  private static Command.Builder delete(String key) {
+    return Command.newBuilder().setDelete(Delete.newBuilder().setKey(ByteString.copyFromUtf8(key)));
+  }
+
+  private void archive() throws IOException {
+    rig.cluster.pass(Duration.ofSeconds(4));
+    rig.rounds(2);
+  }
+
+  private List<Long> gainedBy(long millis) throws IOException {
+    Detour detour = Detour.of(rig.archive, rig.archive.generations());
+    RestorePoint cut = detour.choose(new RestoreGoal.Time(start + millis));
+    RestorePoint point =
+        rig.archive.readThrough(
+            detour.rollForward(cut, start + millis, ByteString.copyFromUtf8("a/")));
+    assertThat(point.notices()).isEmpty();
+    return Stream.of(1, 2)
+        .map(group ->
+            point.position(group).orElseThrow().getIndex()
+                - cut.position(group).orElseThrow().getIndex())
+        .toList();
+  }
+
+  @Test
+  void theWritesBetweenTheCutAndTheTimeAreIncluded() throws IOException {
+    write(1, 100, delete("a/long-before"));
+    write(1, 1_999, delete("b/other-prefix"));
+    write(2, 1_999, TICK);
+    write(2, 2_000, TICK);
+    archive();
+    assertThat(gainedBy(2_000)).containsExactly(2L, 1L);
+  }
+
+  @Test
+  void aFlushIsLeftOutAlthoughAGroupsClockIsBehind() throws IOException {
+    write(1, 1_800, TICK);
+    write(1, 1_900, Command.newBuilder().setBatch(Batch.newBuilder().addCommands(delete("a/1"))));
+    write(2, 1_950, TICK);
+    archive();
+    assertThat(gainedBy(2_000)).containsExactly(1L, 0L);
+  }
+
+  @Test
+  void noStepOfATransactionComesWithoutTheStepsBeforeIt() throws IOException {
+    write(2, 300, Command.newBuilder().setPrepare(Prepare.newBuilder().setAttempt(ATTEMPT)));
+    write(
+        1,
+        100,
+        Command.newBuilder()
+            .setCommit(
+                Commit.newBuilder().setAttempt(ATTEMPT).addLocks(SlotLock.getDefaultInstance())));
+    write(2, 400, Command.newBuilder().setResolve(Resolve.newBuilder().setAttempt(ATTEMPT)));
+    write(1, 200, Command.newBuilder().setForget(Forget.newBuilder().addAttempts(ATTEMPT)));
+    archive();
+    assertThat(gainedBy(250)).containsExactly(0L, 0L);
+    assertThat(gainedBy(350)).containsExactly(1L, 1L);
+    assertThat(gainedBy(450)).containsExactly(2L, 2L);
+  }
+}

@@ -1,0 +1,178 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.engine.ExternalSorter;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.DataRecord.PartsId;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.PartRecord;
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.RecordValue;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the first states of a cluster's groups from keys that arrive in any order. Records and
+ * index entries are sorted on disk first, so each engine is written once, in key order.
+ */
+public final class KvBulkLoad implements AutoCloseable {
+  private final Function<String, ExternalSorter> sorters;
+  private final IntUnaryOperator groupOfSlot;
+  private final long revision;
+  private final ExternalSorter records;
+
+  /** How many part ids each slot has used. The ids count from 1, far below all later revisions. */
+  private final int[] partIds = new int[Slots.COUNT];
+
+  private long bytes;
+
+  /**
+   * @param sorters creates a sorter whose file has the given name
+   * @param revision the revision that every key gets
+   */
+  public KvBulkLoad(
+      Function<String, ExternalSorter> sorters, IntUnaryOperator groupOfSlot, long revision) {
+    this.sorters = sorters;
+    this.groupOfSlot = groupOfSlot;
+    this.revision = revision;
+    records = sorters.apply("records");
+  }
+
+  /**
+   * Begins a key. A key that is never {@linkplain NewKey#finish finished} leaves nothing behind.
+   */
+  public NewKey begin(ByteString name) {
+    return new NewKey(name);
+  }
+
+  /** The size of all records so far, which is what {@link #build} reports as its progress. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /**
+   * Fills a group's empty engine. Groups must be built in ascending order, after the last key.
+   *
+   * @param duplicates gets the name of each key that a later one with the same name has replaced
+   */
+  public void build(
+      int group,
+      KvRestore restore,
+      KvEngine engine,
+      Consumer<ByteString> duplicates,
+      LongConsumer progress) {
+    KvState state = new KvState(engine, 0);
+    BulkWriter writer = new BulkWriter(engine);
+    try (ExternalSorter index = sorters.apply("index")) {
+      BiConsumer<byte[], byte[]> indexed = (key, value) -> index.add(group, key, value);
+      Deduplicator unique =
+          new Deduplicator(
+              (key, value) -> {
+                KvRestore.account(key, value, state, indexed);
+                writer.put(key, value.bytes());
+              },
+              duplicates);
+      records.drain(
+          group,
+          (key, value) -> {
+            unique.add(key, RecordKind.of(key).parse(value));
+            progress.accept((long) key.length + value.length);
+          });
+      unique.flush();
+      index.drain(group, writer::put);
+    }
+    writer.finish();
+    restore.finish(state);
+  }
+
+  @Override
+  public void close() {
+    records.close();
+  }
+
+  /** A key whose parts are being added. */
+  public final class NewKey {
+    private final ByteString name;
+    private final int slot;
+    private @Nullable PartsId parts;
+
+    private NewKey(ByteString name) {
+      this.name = name;
+      this.slot = Slots.of(name);
+    }
+
+    public void addPart(long number, ByteString content) {
+      if (parts == null) {
+        parts = new PartsId(++partIds[slot], 0);
+      }
+      add(KeyCodec.part(slot, parts, number), PartRecord.of(content));
+    }
+
+    /**
+     * @param value a string, or the root of a collection
+     * @param expiresAtMillis 0 = never
+     */
+    public void finish(ValueType type, ByteString value, long expiresAtMillis) {
+      long expiry = Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
+      add(
+          KeyCodec.data(slot, name),
+          DataRecord.of(revision, revision, revision, expiry, type, parts, value));
+    }
+
+    private void add(byte[] key, RecordValue value) {
+      records.add(groupOfSlot.applyAsInt(slot), key, value.bytes());
+      bytes += key.length + value.bytes().length;
+    }
+  }
+
+  /**
+   * Keeps the last of the sorted records with one key, and drops the parts that no remaining key
+   * owns. A slot's keys sort before its parts, so the owners are known in time.
+   */
+  private static final class Deduplicator {
+    private final BiConsumer<byte[], RecordValue> sink;
+    private final Consumer<ByteString> duplicates;
+    private final BitSet ownedParts = new BitSet();
+    private byte[] key = KeyCodec.slot(0);
+    private @Nullable RecordValue value;
+
+    Deduplicator(BiConsumer<byte[], RecordValue> sink, Consumer<ByteString> duplicates) {
+      this.sink = sink;
+      this.duplicates = duplicates;
+    }
+
+    void add(byte[] nextKey, RecordValue nextValue) {
+      if (!Arrays.equals(key, nextKey)) {
+        flush();
+      } else if (value instanceof DataRecord) {
+        duplicates.accept(KeyCodec.userKey(key));
+      }
+      if (KeyCodec.slotOf(key) != KeyCodec.slotOf(nextKey)) {
+        ownedParts.clear();
+      }
+      key = nextKey;
+      value = nextValue;
+    }
+
+    void flush() {
+      if (value instanceof DataRecord record) {
+        if (record.parts() != null) {
+          ownedParts.set((int) record.parts().revision());
+        }
+        sink.accept(key, record);
+      } else if (value != null && ownedParts.get((int) KeyCodec.partsIdOf(key).revision())) {
+        sink.accept(key, value);
+      }
+    }
+  }
+}
