@@ -29,6 +29,7 @@
     <module>backup</module>
     <module>backup-plugins</module>
     <module>redis</module>
+    <module>transfer</module>
     <module>load-balancer</module>
     <module>server</module>
     <module>simulation</module>
@@ -175,6 +176,11 @@
       <dependency>
         <groupId>dev.flotilla</groupId>
         <artifactId>flotilla-redis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-transfer</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

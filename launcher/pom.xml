@@ -24,6 +24,10 @@
       <artifactId>flotilla-backup</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-transfer</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

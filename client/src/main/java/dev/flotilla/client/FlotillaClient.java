@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.RawClient;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.range.KeyInterval;
@@ -43,6 +44,11 @@ public final class FlotillaClient implements AutoCloseable {
 
   /** As for the header {@code X-Client-Id}. */
   private static final int MAX_NAME_CHARS = 256;
+
+  static {
+    RawClient.register(client ->
+        new RuntimeRawClient(((FlotillaClient) client).cluster, ((FlotillaClient) client).options));
+  }
 
   private final ClientRuntime cluster;
   private final CallOptions options;

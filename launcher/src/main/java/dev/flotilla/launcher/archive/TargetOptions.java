@@ -8,7 +8,7 @@ import dev.flotilla.backup.storage.FolderTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.terminal.OneLine;
+import dev.flotilla.text.OneLine;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

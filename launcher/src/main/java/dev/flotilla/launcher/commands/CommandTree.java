@@ -49,6 +49,7 @@ import dev.flotilla.launcher.topology.QuotasCommand;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.TransferException;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
@@ -249,6 +250,7 @@ public final class CommandTree {
     CommandFailure failure =
         switch (exception) {
           case CommandFailure known -> known;
+          case TransferException transfer -> CommandFailure.of(transfer);
           case ServerException server -> CommandFailure.of(server);
           case UnknownOutcomeException _ ->
               new CommandFailure(ExitCode.NO_QUORUM, exception.getMessage() + ".", SEE_STATUS);

@@ -17,6 +17,8 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.cluster.StoreConnection;
 import io.netty.handler.ssl.SslContext;
 import java.net.URI;
 import java.security.SecureRandom;
@@ -30,6 +32,8 @@ import picocli.CommandLine.Option;
 
 /** Options of commands that talk to a balancer. */
 public final class ClientOptions {
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration BULK_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
   @Mixin private ClusterOption cluster = new ClusterOption();
@@ -43,7 +47,7 @@ public final class ClientOptions {
       paramLabel = "TIME",
       converter = FlagValues.Wait.class,
       description = "How long to wait for an answer, as in 500ms or 10s. Default: 10s.")
-  private Duration timeout = Duration.ofSeconds(10);
+  private Duration timeout = DEFAULT_TIMEOUT;
 
   @Mixin private OutputOption output = new OutputOption();
 
@@ -96,7 +100,22 @@ public final class ClientOptions {
     }
   }
 
-  /** For the collections of the Redis port. */
+  /** Hours of copying should outlast one slow failover, so the default timeout is longer here. */
+  public StoreConnection bulk(FlotillaClient client) {
+    return StoreConnection.of(
+        timeout.equals(DEFAULT_TIMEOUT) ? client.withTimeout(BULK_TIMEOUT) : client);
+  }
+
+  /**
+   * Shows progress on standard error, except with {@code -o json}, where programs read that too.
+   */
+  public CopyProgress progress(Terminal terminal, String verb) {
+    return json()
+        ? CopyProgress.silent()
+        : new CopyProgress(verb, System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::problem);
+  }
+
+  /** Connects to the balancer for the cluster's level and for watches. */
   public ExchangeConnection exchange() {
     return new ExchangeConnection(
         () -> {

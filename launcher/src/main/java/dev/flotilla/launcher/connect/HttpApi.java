@@ -2,8 +2,8 @@ package dev.flotilla.launcher.connect;
 
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.OneLine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.data;
 
-import dev.flotilla.launcher.terminal.OneLine;
-import dev.flotilla.server.config.DidYouMean;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.DidYouMean;
+import dev.flotilla.text.OneLine;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -275,7 +275,7 @@ record BatchLine(
       return refused(number, "It is not JSON. Write: " + meant.get());
     }
     TokenStreamLocation at = failure.getLocation();
-    String problem = "It is not JSON: " + OneLine.jsonProblem(failure);
+    String problem = "It is not JSON: " + OneLine.jsonProblem(failure.getOriginalMessage());
     return at == null || at.getColumnNr() < 1
         ? refused(number, problem)
         : refused(lineOf(at, number, text), problem + " (column " + at.getColumnNr() + ")");

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.DatabaseHint;
@@ -10,10 +11,14 @@ import dev.flotilla.launcher.migration.OwnRedisPort;
 import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import java.io.IOException;
-import java.nio.file.Path;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.cluster.StoreSource;
+import dev.flotilla.transfer.file.ScratchFiles;
+import dev.flotilla.transfer.jsonl.JsonTarget;
+import dev.flotilla.transfer.rdb.RdbTarget;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -71,43 +76,34 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException, ExecutionException {
+  public Integer call() throws InterruptedException {
     if (redis.isGiven()) {
       return copyToRedis();
     }
     if (format == Format.RDB && terminal.isInteractive()) {
       throw CommandFailure.usage("An RDB file is not text.", "Add > dump.rdb to the command.");
     }
-    try (FlotillaClient client = options.connect();
-        ExchangeConnection exchange = options.exchange()) {
+    CopyReport report = new CopyReport("not exported", terminal::problem);
+    try (FlotillaClient client = options.connect()) {
       terminal.whenInterrupted("The export is incomplete.");
-      return format == Format.RDB ? printRdb(client, exchange) : printLines(client, exchange);
+      boolean isRdb = format == Format.RDB;
+      Copier.copy(
+          new StoreSource(
+              options.bulk(client),
+              KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)),
+              isRdb ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
+              () -> 0,
+              report),
+          isRdb
+              ? new RdbTarget(terminal.out(), ScratchFiles.ofSystem(), report)
+              : new JsonTarget(terminal.out(), report),
+          options.progress(terminal, "exported"));
     }
-  }
-
-  private int printLines(FlotillaClient client, ExchangeConnection exchange)
-      throws IOException, InterruptedException, ExecutionException {
-    JsonExport lines = new JsonExport(client, exchange, terminal);
-    ExportListing.visitAll(client, exchange, prefix, lines);
-    report(lines.finish());
-    return ExitCode.DONE;
-  }
-
-  private int printRdb(FlotillaClient client, ExchangeConnection exchange)
-      throws IOException, InterruptedException, ExecutionException {
-    String folder = System.getenv().getOrDefault("TMPDIR", "");
-    RdbExport file =
-        new RdbExport(
-            request -> exchange.send(request).join(),
-            terminal.out(),
-            Path.of(folder.isEmpty() ? System.getProperty("java.io.tmpdir") : folder),
-            terminal::problem);
-    ExportListing.visitAll(client, exchange, prefix, file);
-    report(file.finish());
-    if (file.inexact() > 0) {
+    report(report.written());
+    if (report.failed() > 0) {
       throw CommandFailure.failed(
-          "%,d keys are missing, or are not of one instant.".formatted(file.inexact()),
-          "Redis loads the file all the same. For an exact one, stop the writers and export again.");
+          "%,d keys are missing, or are not of one instant.".formatted(report.failed()),
+          "The file can be loaded all the same. For an exact one, stop the writers and export again.");
     }
     return ExitCode.DONE;
   }

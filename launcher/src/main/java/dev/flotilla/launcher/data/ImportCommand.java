@@ -13,11 +13,23 @@ import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.cluster.StoreTarget;
+import dev.flotilla.transfer.file.InputFile;
+import dev.flotilla.transfer.file.ScratchFiles;
+import dev.flotilla.transfer.jsonl.JsonSource;
+import dev.flotilla.transfer.rdb.RdbSource;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -96,46 +108,46 @@ public final class ImportCommand implements Callable<Integer> {
     return etcd == null ? readFile() : copyEtcd(etcd);
   }
 
-  private int readFile() throws IOException {
+  private int readFile() throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange();
-        ImportSource source = ImportSource.open(file, ValueInput::standardInput, !partial)) {
+        InputFile input = InputFile.open(file, ValueInput::standardInput, !partial);
+        LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
       terminal.whenInterrupted("Some keys may be written. The same command may run again.");
-      ImportTarget cluster =
-          new ImportTarget(client::executeAll, exchange::send, exchange::level, ifAbsent);
-      return source.isRdb() ? readRdb(source, cluster) : readLines(source, cluster);
+      boolean isRdb = input.isRdb();
+      CopyReport report =
+          new CopyReport(
+              "not imported",
+              line ->
+                  terminal.problem(
+                      options.json() && !isRdb ? Json.text(Json.object("warning", line)) : line));
+      KeySource source;
+      if (isRdb) {
+        RdbSource.check(input, options.progress(terminal, "checked"));
+        source = new RdbSource(input, partial, System::currentTimeMillis, report);
+      } else {
+        JsonSource.check(input, options.progress(terminal, "checked"));
+        source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
+      }
+      StoreTarget target =
+          new StoreTarget(
+              options.bulk(client),
+              exchange.level(),
+              ifAbsent,
+              System::currentTimeMillis,
+              new SplittableRandom(new SecureRandom().nextLong()),
+              ScratchFiles.ofSystem(),
+              report);
+      Copier.copy(source, target, options.progress(terminal, "imported"));
+      Map<String, @Nullable Object> counts =
+          Json.object(
+              "written", report.written(), "kept", report.kept(), "expired", report.expired());
+      if (isRdb) {
+        counts.putAll(Json.object("libraries", report.libraries(), "notImported", report.failed()));
+      }
+      options.print(terminal, counts, report.summary());
+      return report.failed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
     }
-  }
-
-  private int readLines(ImportSource source, ImportTarget cluster) {
-    try (LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
-      FileImport.Counts keys = new FileImport(cluster, warnings).read(source, partial);
-      options.print(terminal, keys, summary(keys.written(), keys.kept(), keys.expired()));
-      return ExitCode.DONE;
-    }
-  }
-
-  private int readRdb(ImportSource source, ImportTarget cluster) {
-    RdbImport.Counts counts =
-        new RdbImport(cluster, System::currentTimeMillis, terminal::problem).read(source);
-    options.print(
-        terminal,
-        counts,
-        summary(counts.written(), counts.kept(), counts.expired())
-            + count(
-                counts.libraries(), counts.libraries() == 1 ? "library loaded" : "libraries loaded")
-            + count(counts.notImported(), "not imported"));
-    return counts.notImported() == 0 ? ExitCode.DONE : ExitCode.FAILED;
-  }
-
-  private static String summary(long written, long kept, long expired) {
-    return "%,d keys written".formatted(written)
-        + count(kept, "kept as they were")
-        + count(expired, "expired");
-  }
-
-  private static String count(long number, String what) {
-    return number == 0 ? "" : ", %,d %s".formatted(number, what);
   }
 
   private int copyEtcd(EtcdImport from) throws InterruptedException {

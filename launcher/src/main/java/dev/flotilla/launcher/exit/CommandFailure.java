@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.exit;
 
 import dev.flotilla.server.ServerException;
+import dev.flotilla.transfer.TransferException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,17 @@ public class CommandFailure extends RuntimeException {
           case OTHER -> ExitCode.FAILED;
         };
     return new CommandFailure(exitCode, failure.text(), failure.advice(), failure);
+  }
+
+  public static CommandFailure of(TransferException failure) {
+    int exitCode =
+        switch (failure.reason()) {
+          case USAGE -> ExitCode.USAGE;
+          case UNAVAILABLE -> ExitCode.NO_QUORUM;
+          case OTHER -> ExitCode.FAILED;
+        };
+    return new CommandFailure(
+        exitCode, String.valueOf(failure.getMessage()), failure.advice(), failure);
   }
 
   public static CommandFailure usage(String message, String advice) {

@@ -1,9 +1,9 @@
 package dev.flotilla.launcher.migration;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.text.OneLine;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package dev.flotilla.launcher.migration;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.text.OneLine;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.migration;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.shell;
 
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

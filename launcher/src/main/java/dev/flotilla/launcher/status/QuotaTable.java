@@ -2,10 +2,10 @@ package dev.flotilla.launcher.status;
 
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.launcher.terminal.Amounts;
-import dev.flotilla.launcher.terminal.OneLine;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.text.OneLine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

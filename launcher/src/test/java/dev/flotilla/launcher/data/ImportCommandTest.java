@@ -144,7 +144,7 @@ class ImportCommandTest {
         CommandTree.of(terminal).execute("export", "pages/", "--cluster", source.balancer);
     var _ = Thread.interrupted();
     assertThat(exitCode).isEqualTo(ExitCode.INTERRUPTED);
-    assertThat(out.toString(UTF_8)).contains(keys.getFirst()).doesNotContain(ExportMarks.TOTAL);
+    assertThat(out.toString(UTF_8)).contains(keys.getFirst()).doesNotContain("export_keys");
   }
 
   private static String exported(String prefix) {

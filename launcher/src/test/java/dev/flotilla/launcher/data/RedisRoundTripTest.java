@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.ClientOptions;
@@ -21,9 +20,17 @@ import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
+import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.cluster.StoreConnection;
+import dev.flotilla.transfer.cluster.StoreSource;
+import dev.flotilla.transfer.file.ScratchFiles;
+import dev.flotilla.transfer.rdb.RdbTarget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -38,7 +45,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -330,28 +336,32 @@ final class RedisRoundTripTest {
   }
 
   /** Exports one key, and acts before each read of its parts. Returns the problems. */
-  private static List<String> exportWhile(String key, Callable<?> action, OutputStream out) {
+  private static List<String> exportWhile(String key, Callable<?> action, OutputStream out)
+      throws InterruptedException {
     List<String> problems = new ArrayList<>();
     ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
     KvRequest first = CollectionReader.request(stored);
     try (ExchangeConnection exchange = exchange()) {
-      Function<KvRequest, KvAnswer> cluster =
+      StoreConnection cluster =
           request -> {
-            if (!request.equals(first)) {
+            if (request instanceof KvRequest.Txn && !request.equals(first)) {
               assertThatCode(action::call).doesNotThrowAnyException();
             }
-            return exchange.send(request).join();
+            return exchange.send(request);
           };
-      RdbExport export = new RdbExport(cluster, new PrintStream(out), temp, problems::add);
-      export.write(stored, cluster.apply(first));
-      export.finish();
-      assertThat(export.inexact()).isEqualTo(problems.size());
+      CopyReport report = new CopyReport("not exported", problems::add);
+      Copier.copy(
+          new StoreSource(
+              cluster, KeyInterval.ofPrefix(stored), StoreSource.Mode.FOR_REDIS, () -> 0, report),
+          new RdbTarget(new PrintStream(out), new ScratchFiles(temp), report),
+          CopyProgress.silent());
+      assertThat(report.failed()).isEqualTo(problems.size());
     }
     return problems;
   }
 
   @Test
-  void aCollectionThatChangesIsReadAgainOrNamed() throws IOException {
+  void aCollectionThatChangesIsReadAgainOrNamed() throws Exception {
     String fill = "for i = 1, 1200 do redis.call('hset', 'busy', 'field' .. i, %d) end";
     AtomicInteger version = new AtomicInteger();
     Callable<Integer> change =

@@ -59,6 +59,12 @@ public final class CollectionReader {
     return RemoteKey.read(key, List.of());
   }
 
+  /** Combines the first requests of several keys. The answer has a result for each. */
+  public static KvRequest request(List<ByteString> keys) {
+    return new KvRequest.Txn(
+        keys.stream().map(key -> RemoteKey.readOperation(key, List.of())).toList());
+  }
+
   /**
    * @param answer to {@link #request}
    * @return empty if the key is absent

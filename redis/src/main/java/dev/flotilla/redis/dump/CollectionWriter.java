@@ -1,192 +1,97 @@
 package dev.flotilla.redis.dump;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.Delete;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
-import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.StoredCollection;
-import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyType;
-import java.util.Comparator;
+import java.io.UncheckedIOException;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
-import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces a key by a collection, and fills that in pieces. Each write demands the revision of the
- * one before, so nobody else changes the key unnoticed. All methods may throw {@link
- * DumpException}.
+ * Stores a collection that is too large for one request, so that it appears whole or not at all.
+ *
+ * <p>Each request adds pages under {@link StoredCollection#IMPORT_PLACEHOLDER}, and the last one
+ * sets the real root. Each demands the revision of the one before. If the writer is killed, the
+ * placeholder expires with its pages, or the next writer replaces it.
  */
 public final class CollectionWriter {
-  private final Function<KvRequest, KvAnswer> cluster;
-  private final ByteString key;
-  private final KeyType type;
-  private final long expiresAtMillis;
-  private final int level;
-  private final RemoteKey view;
-  private Condition condition;
+  private static final long PLACEHOLDER_TTL_MILLIS = 120_000;
+  private static final int REQUEST_BYTES = 1 << 20;
+
+  private CollectionWriter() {}
 
   /**
-   * @param expiresAtMillis 0 = never
-   * @param ifAbsent whether a key that exists is left as it is
-   * @param level of the cluster
+   * @param root the write of the finished key without its pages; its condition may be "absent"
+   * @return false if the key exists, and the condition forbids replacing it
+   * @throws DumpException if the key is not written
    */
-  public CollectionWriter(
-      Function<KvRequest, KvAnswer> cluster,
-      RandomGenerator random,
-      ByteString key,
-      KeyType type,
-      long expiresAtMillis,
-      boolean ifAbsent,
-      int level) {
-    this.level = level;
-    this.cluster = cluster;
-    this.key = key;
-    this.type = type;
-    this.expiresAtMillis = Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
-    this.view = new RemoteKey(cluster, key, null, random);
-    this.condition = ifAbsent ? Conditions.ABSENT : Conditions.NONE;
-  }
-
-  /**
-   * The one request that stores a whole key, for the caller to send. A string has one element.
-   *
-   * @param revision is restored if the key needs no parts; 0 = none
-   * @return empty if the elements need {@link #append}
-   */
-  public Optional<KvRequest> whole(
-      List<Element> elements, @Nullable CollectionHeader header, long revision) {
-    if (Element.firstPiece(elements) < elements.size()) {
-      return Optional.empty();
-    }
-    Put.Builder put = put(elements, header);
-    return put.getEditsCount() == 0
-        ? Optional.of(
-            new KvRequest.Write(Command.newBuilder().setPut(put.setRestoredRevision(revision))))
-        : Optional.of(transaction(put)).filter(txn -> txn.refusal(level) == null).map(txn -> txn);
-  }
-
-  /**
-   * Many pieces at once are cheaper for a type with a tree by hash: they are sorted, so that each
-   * changes neighbouring pages, and not a page for every element.
-   *
-   * @param header after these elements; null = it follows from them
-   * @return false if the key exists although it should not, or has changed or expired meanwhile
-   */
-  public boolean append(List<Element> elements, @Nullable CollectionHeader header) {
-    List<Element> rest = elements;
-    boolean isSorted = false;
-    do {
-      ToLongFunction<ByteString> places = isSorted ? null : places();
-      if (places != null) {
-        rest = sorted(rest, places);
-        isSorted = true;
-      }
-      int count = Element.firstPiece(rest);
-      KvRequest.Txn txn = transaction(rest, count, header);
-      // Elements that fit a piece may still split too many pages.
-      while (count > 1 && DumpException.isTooLarge(txn.refusal(level))) {
-        count /= 2;
-        txn = transaction(rest, count, header);
-      }
-      if (view.newRoots() > 0 || !send(txn)) {
-        return false;
-      }
-      rest = rest.subList(count, rest.size());
-    } while (!rest.isEmpty());
-    return true;
-  }
-
-  private @Nullable ToLongFunction<ByteString> places() {
-    Item root = view.get(key);
-    return root == null || !type.isByHash() ? null : StoredCollection.placesIn(root);
-  }
-
-  /** Elements of one name keep their order, so the last one still wins. */
-  private static List<Element> sorted(List<Element> elements, ToLongFunction<ByteString> places) {
-    record Placed(long place, Element element) {}
-    return elements.stream()
-        .map(element -> new Placed(places.applyAsLong(name(element)), element))
-        .sorted(Comparator.comparingLong(Placed::place))
-        .map(Placed::element)
-        .toList();
-  }
-
-  private static ByteString name(Element element) {
-    return switch (element) {
-      case Element.Field field -> field.name();
-      case Element.Scored scored -> scored.member();
-      default -> ((Element.Value) element).value();
-    };
-  }
-
-  /** Whether a piece is stored. */
-  public boolean hasBegun() {
-    return condition.hasRevisionIs();
-  }
-
-  /** Deletes a collection that cannot be finished. Tells whether none of its pieces is left. */
-  public boolean discard() {
-    if (!hasBegun()) {
-      return true;
-    }
-    Delete.Builder delete = Delete.newBuilder().setKey(key).setCondition(condition);
-    KvAnswer answer = cluster.apply(new KvRequest.Write(Command.newBuilder().setDelete(delete)));
-    return answer instanceof KvAnswer.Written
-        || (answer instanceof KvAnswer.ConditionFailed failed && failed.revision() == 0);
-  }
-
-  private boolean send(KvRequest.Txn txn) {
-    KvAnswer answer = cluster.apply(txn);
-    if (answer instanceof KvAnswer.Committed done) {
-      condition = Conditions.revisionIs(done.results().getFirst().getRevision());
-      view.stored(type);
-      return true;
-    }
+  public static boolean write(
+      Function<KvRequest, KvAnswer> cluster, Put root, Iterator<PartEdit> parts) {
+    Put.Builder step =
+        Put.newBuilder()
+            .setKey(root.getKey())
+            .setType(root.getType())
+            .setValue(StoredCollection.IMPORT_PLACEHOLDER)
+            .setTtlMillis(PLACEHOLDER_TTL_MILLIS);
+    KvAnswer answer = send(cluster, step.setCondition(firstCondition(cluster, root)));
     if (DumpException.cause(answer) instanceof KvAnswer.ConditionFailed) {
       return false;
     }
-    throw new DumpException(answer);
-  }
-
-  private KvRequest.Txn transaction(
-      List<Element> rest, int count, @Nullable CollectionHeader header) {
-    return transaction(put(rest.subList(0, count), count == rest.size() ? header : null));
-  }
-
-  private static KvRequest.Txn transaction(Put.Builder put) {
-    return new KvRequest.Txn(List.of(Command.newBuilder().setPut(put).build()));
-  }
-
-  private Put.Builder put(List<Element> elements, @Nullable CollectionHeader header) {
-    if (level < Levels.V0_5 && elements.stream().anyMatch(Element.OfGroup.class::isInstance)) {
-      throw new DumpException(
-          "consumer groups need level %d, which flotilla upgrade finalize brings"
-              .formatted(Levels.V0_5));
+    step.setKeepParts(true).setCondition(following(answer));
+    try {
+      for (long bytes = 0; parts.hasNext(); ) {
+        PartEdit part = parts.next();
+        if (bytes > 0 && bytes + part.getSerializedSize() > REQUEST_BYTES) {
+          step.setCondition(following(send(cluster, step))).clearEdits();
+          bytes = 0;
+        }
+        step.addEdits(part);
+        bytes += part.getSerializedSize();
+      }
+      step.setValue(root.getValue()).clearTtlMillis().setExpiresAtMillis(root.getExpiresAtMillis());
+      var _ = following(send(cluster, step));
+      return true;
+    } catch (DumpException | UncheckedIOException e) {
+      Delete.Builder delete =
+          Delete.newBuilder().setKey(root.getKey()).setCondition(step.getCondition());
+      var _ = cluster.apply(new KvRequest.Write(Command.newBuilder().setDelete(delete)));
+      throw e;
     }
-    return view.run(
-            () -> {
-              // A piece that only repeats elements changes nothing, and then this root is written.
-              Item before = view.get(key);
-              if (before != null) {
-                view.update(key, type, before.value());
-              } else if (elements.isEmpty() && !type.hasHeader()) {
-                throw new DumpException("it has no elements");
-              }
-              ElementTransfer.of(type, view, key).add(elements, header);
-              return view.written();
-            })
-        .setExpiresAtMillis(expiresAtMillis)
-        .setCondition(condition);
+  }
+
+  /** A placeholder that an earlier import has left counts as absent. */
+  private static Condition firstCondition(Function<KvRequest, KvAnswer> cluster, Put root) {
+    if (root.getCondition().hasAbsent()
+        && cluster.apply(CollectionReader.request(root.getKey()))
+            instanceof KvAnswer.Committed read) {
+      CommandResult found = read.results().getFirst();
+      if (found.getType() == root.getType()
+          && found.getValue().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
+        return Conditions.revisionIs(found.getRevision());
+      }
+    }
+    return root.getCondition();
+  }
+
+  private static KvAnswer send(Function<KvRequest, KvAnswer> cluster, Put.Builder put) {
+    return cluster.apply(new KvRequest.Txn(List.of(Command.newBuilder().setPut(put).build())));
+  }
+
+  /** Returns the condition for the request after the one with this answer. */
+  private static Condition following(KvAnswer answer) {
+    if (answer instanceof KvAnswer.Committed done) {
+      return Conditions.revisionIs(done.results().getFirst().getRevision());
+    }
+    throw DumpException.cause(answer) instanceof KvAnswer.ConditionFailed
+        ? new DumpException("it was deleted or replaced during its import")
+        : new DumpException(answer);
   }
 }

@@ -27,7 +27,8 @@ public final class DumpException extends RuntimeException {
     return isOfCluster;
   }
 
-  static KvAnswer cause(KvAnswer answer) {
+  /** Returns the failure of the operation that has failed a transaction, or else the answer. */
+  public static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }
 

@@ -12,10 +12,10 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PageDiff;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.view.KeyView;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * what they were. When one has changed, it takes the new root, and reads all pages of the step
  * again together with it.
  */
-final class RemoteKey implements KeyView {
+final class RemoteKey extends TreeView {
   private static final long CACHE_BYTES = 48 << 20;
   private static final int MAX_PARTS_IN_READ = 1_000;
   private static final int MAX_NEW_ROOTS_IN_STEP = 100;
@@ -53,7 +53,6 @@ final class RemoteKey implements KeyView {
   private final Map<Long, Long> missingStamps = new LinkedHashMap<>();
   private final Set<Long> used = new LinkedHashSet<>();
   private final Set<Long> ahead = new LinkedHashSet<>();
-  private final Map<Long, ByteString> writtenParts = new LinkedHashMap<>();
   private Put.Builder write = Put.newBuilder();
 
   RemoteKey(
@@ -68,8 +67,13 @@ final class RemoteKey implements KeyView {
   }
 
   static KvRequest read(ByteString key, List<Long> parts) {
-    Read.Builder read = Read.newBuilder().setKey(key).setAnyType(true).addAllParts(parts);
-    return new KvRequest.Txn(List.of(Command.newBuilder().setRead(read).build()));
+    return new KvRequest.Txn(List.of(readOperation(key, parts)));
+  }
+
+  static Command readOperation(ByteString key, List<Long> parts) {
+    return Command.newBuilder()
+        .setRead(Read.newBuilder().setKey(key).setAnyType(true).addAllParts(parts))
+        .build();
   }
 
   /** The result in the answer to a {@link #read}. */
@@ -101,13 +105,16 @@ final class RemoteKey implements KeyView {
       missingStamps.clear();
       used.clear();
       ahead.clear();
-      writtenParts.clear();
+
       write = Put.newBuilder().setKey(key).setKeepParts(item != null);
       T result;
       try {
         result = step.get();
       } catch (CommandError unreadable) {
-        throw new DumpException("it is damaged, or a later release has written it");
+        throw new DumpException(
+            item != null && item.value().equals(StoredCollection.IMPORT_PLACEHOLDER)
+                ? "its import has not finished"
+                : "it is damaged, or a later release has written it");
       }
       if (missingStamps.isEmpty()) {
         return result;
@@ -157,12 +164,6 @@ final class RemoteKey implements KeyView {
     return write;
   }
 
-  /** Call when the cluster has stored {@link #written}. */
-  void stored(KeyType type) {
-    item = new Item(type, write.getValue(), 0);
-    writtenParts.forEach((number, part) -> cache.put(key, number, part));
-  }
-
   @Override
   public @Nullable Item get(ByteString key) {
     return item;
@@ -204,7 +205,6 @@ final class RemoteKey implements KeyView {
         before.isEmpty()
             ? edit.setContent(after)
             : edit.addAllSplices(PageDiff.splices(before, after)));
-    writtenParts.put(number, after);
   }
 
   @Override
@@ -215,34 +215,5 @@ final class RemoteKey implements KeyView {
   @Override
   public long newStamp() {
     return random.nextLong();
-  }
-
-  @Override
-  public @Nullable ByteString part(ByteString key, long number) {
-    throw notForTrees();
-  }
-
-  @Override
-  public void prefetchPart(ByteString key, long number) {
-    throw notForTrees();
-  }
-
-  @Override
-  public void expire(ByteString key, long expiresAtMillis) {
-    throw notForTrees();
-  }
-
-  @Override
-  public boolean delete(ByteString key) {
-    throw notForTrees();
-  }
-
-  @Override
-  public long now() {
-    throw notForTrees();
-  }
-
-  private static UnsupportedOperationException notForTrees() {
-    return new UnsupportedOperationException("a tree that is read or filled does not need this");
   }
 }

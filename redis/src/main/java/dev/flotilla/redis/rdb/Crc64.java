@@ -1,13 +1,21 @@
 package dev.flotilla.redis.rdb;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
 /** The checksum of files and payloads: Jones's polynomial, reflected, beginning with 0. */
 final class Crc64 {
   private static final long POLYNOMIAL = 0x95AC9329AC4BC9B5L;
-  private static final long[] TABLE = new long[256];
+  private static final VarHandle WORDS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  /** Slicing-by-8: the 256 entries from {@code 256 * n} are for a byte that n others follow. */
+  private static final long[] TABLE = new long[256 * Long.BYTES];
 
   static {
     for (int i = 0; i < TABLE.length; i++) {
-      long crc = i;
+      long crc = i < 256 ? i : TABLE[i - 256];
       for (int bit = 0; bit < Byte.SIZE; bit++) {
         crc = (crc & 1) == 0 ? crc >>> 1 : (crc >>> 1) ^ POLYNOMIAL;
       }
@@ -19,7 +27,15 @@ final class Crc64 {
 
   static long update(long before, byte[] bytes, int from, int to) {
     long crc = before;
-    for (int i = from; i < to; i++) {
+    int i = from;
+    for (; i + Long.BYTES <= to; i += Long.BYTES) {
+      long word = crc ^ (long) WORDS.get(bytes, i);
+      crc = 0;
+      for (int n = 0; n < Long.BYTES; n++) {
+        crc ^= TABLE[256 * (7 - n) + ((int) (word >>> (Byte.SIZE * n)) & 0xFF)];
+      }
+    }
+    for (; i < to; i++) {
       crc = TABLE[(int) (crc ^ bytes[i]) & 0xFF] ^ (crc >>> Byte.SIZE);
     }
     return crc;

@@ -36,6 +36,10 @@ final class RdbCodes {
   static final int HASH_OF_TEMPLATE = 32;
   static final int TEMPLATE = 242;
 
+  // Redis Enterprise writes these two before a key, each with one number that is not data.
+  static final int ENTERPRISE_RAM_LRU = 107;
+  static final int ENTERPRISE_HINT = 121;
+
   /** In Valkey, slots that are on their way to the node. */
   static final int KEY_METADATA = 243;
 
@@ -43,7 +47,7 @@ final class RdbCodes {
   static final int MODULE_DATA = 247;
   static final int IDLE_TIME = 248;
   static final int FREQUENCY = 249;
-  static final int REMARK = 250;
+  static final int AUX = 250;
   static final int DATABASE_SIZES = 251;
   static final int EXPIRY_MILLIS = 252;
   static final int EXPIRY_SECONDS = 253;

@@ -6,7 +6,9 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +28,7 @@ public final class RdbFileReader {
   /** {@code redis-cli --rdb -} leaves the 40 digits with which a master ends its transfer. */
   private static final Pattern HARMLESS_END = Pattern.compile("(\\p{XDigit}{40})?[\\s\\x00]*");
 
+  private static final int MAX_AUX_BYTES = 64;
   private static final int MAX_END_BYTES = 64 << 10;
 
   /** What a file holds. */
@@ -51,6 +54,21 @@ public final class RdbFileReader {
   /** Something that belongs to no key, such as the definition of a search index. */
   public record ModuleData(String type) implements Content {}
 
+  /** Signs that the keys of a file are not all of its server's data. */
+  public enum Trait {
+    /** The base of an append-only folder, whose later writes are in other files. */
+    AOF_BASE,
+    /** The start of an append-only file of Redis 6 or earlier. */
+    AOF_PREAMBLE,
+    CLUSTER_SHARD,
+    KEY_METADATA,
+    /** KeyDB's expiry times of single members. */
+    MEMBER_EXPIRY,
+    /** Dragonfly's definition of an index. */
+    SEARCH_INDEX
+  }
+
+  private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
   private final RdbInput in;
   private final RdbLimits limits;
   private final long nowMillis;
@@ -105,18 +123,20 @@ public final class RdbFileReader {
         case RdbCodes.EXPIRY_MILLIS -> expiry = OptionalLong.of(in.littleEndian(Long.BYTES));
         case RdbCodes.EXPIRY_SECONDS -> expiry = OptionalLong.of(1_000 * in.signed(Integer.BYTES));
         case RdbCodes.FREQUENCY -> in.skip(1);
-        case RdbCodes.IDLE_TIME -> skipNumbers(1);
+        case RdbCodes.IDLE_TIME, RdbCodes.ENTERPRISE_RAM_LRU, RdbCodes.ENTERPRISE_HINT ->
+            skipNumbers(1);
         case RdbCodes.DATABASE_SIZES -> skipNumbers(2);
-        case RdbCodes.SLOT_SIZES -> skipNumbers(3);
-        case RdbCodes.REMARK -> {
-          in.string(0);
-          in.string(0);
+        case RdbCodes.SLOT_SIZES -> {
+          skipNumbers(3);
+          traits.add(Trait.CLUSTER_SHARD);
         }
+        case RdbCodes.AUX -> readAux();
         case RdbCodes.KEY_METADATA -> {
           if (version >= RdbPayload.FIRST_OF_VALKEY) {
             throw in.damaged("it was saved while slots moved to its node, so keys may be missing");
           }
           ForeignValues.skipMetadata(in);
+          traits.add(Trait.KEY_METADATA);
         }
         case RdbCodes.MODULE_DATA -> {
           return new ModuleData(ForeignValues.skipOfModule(in));
@@ -150,6 +170,28 @@ public final class RdbFileReader {
   /** Whether a file that has ended was saved without a checksum. */
   public boolean lacksChecksum() {
     return lacksChecksum;
+  }
+
+  /** Returns the traits of the part that has been read. */
+  public Set<Trait> traits() {
+    return traits;
+  }
+
+  private void readAux() {
+    String name = text(in.string(MAX_AUX_BYTES));
+    boolean isSet = !text(in.string(MAX_AUX_BYTES)).equals("0");
+    Trait trait =
+        switch (name) {
+          case "aof-base" -> isSet ? Trait.AOF_BASE : null;
+          case "aof-preamble" -> isSet ? Trait.AOF_PREAMBLE : null;
+          case "slot-info" -> Trait.CLUSTER_SHARD;
+          case "keydb-subexpire-key" -> Trait.MEMBER_EXPIRY;
+          case "search-index" -> Trait.SEARCH_INDEX;
+          default -> null;
+        };
+    if (trait != null) {
+      traits.add(trait);
+    }
   }
 
   private void skipNumbers(int count) {

@@ -17,6 +17,8 @@ final class RootRecord {
 
   private static final long MAX_NUMBER = (1L << (Byte.SIZE * KeyedTree.NUMBER_BYTES)) - 2;
 
+  static final ByteString IMPORT_PLACEHOLDER = ByteString.copyFromUtf8("\0import");
+
   private final KeyType type;
   final PartNumbers numbers = new PartNumbers();
   Page[] tops;
@@ -40,7 +42,9 @@ final class RootRecord {
     in.enableAliasing(true);
     try {
       if (in.readRawByte() != PageBytes.FORMAT) {
-        throw CommandError.unreadable();
+        throw value.equals(IMPORT_PLACEHOLDER)
+            ? new CommandError("LOADING the key is being imported")
+            : CommandError.unreadable();
       }
       root.header = in.readBytes();
       byte[] seed = in.readByteArray();

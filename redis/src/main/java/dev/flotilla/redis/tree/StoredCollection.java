@@ -31,6 +31,12 @@ public abstract sealed class StoredCollection<T>
   /** What a stream's entry may have beyond a value's limit, for its other fields and the names. */
   public static final int ENTRY_EXTRA_BYTES = 64 << 10;
 
+  /**
+   * The root of a collection while an import uploads its pages. No release can decode it, so no
+   * command reads or changes half a collection.
+   */
+  public static final ByteString IMPORT_PLACEHOLDER = RootRecord.IMPORT_PLACEHOLDER;
+
   final PageStore store;
 
   /** The tree that ranks refer to. */

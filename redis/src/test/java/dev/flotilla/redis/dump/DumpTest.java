@@ -10,23 +10,32 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.ValueType;
-import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.KeyType;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,6 +45,8 @@ class DumpTest {
   private static final ByteString KEY = bytes("redis/0/k");
 
   private final RedisFixture redis = new RedisFixture();
+  @TempDir private Path temp;
+  private long edits;
   private Runnable beforeRequest = () -> {};
 
   private static ByteString bytes(String text) {
@@ -44,15 +55,51 @@ class DumpTest {
 
   private KvAnswer send(KvRequest request) {
     beforeRequest.run();
+    edits +=
+        request instanceof KvRequest.Txn txn ? txn.ops().getFirst().getPut().getEditsCount() : 0;
     CompletableFuture<KvAnswer> answer =
         redis.balancer().router.execute(request, CallOptions.DEFAULT);
     redis.loop.runUntil(answer::isDone);
     return answer.join();
   }
 
-  private CollectionWriter writer(KeyType type, long expiresAtMillis, boolean ifAbsent) {
-    return new CollectionWriter(
-        this::send, new Random(7), KEY, type, expiresAtMillis, ifAbsent, Levels.NEWEST);
+  private boolean write(KeyType type, List<Element> elements) {
+    return write(type, elements, null, Put.newBuilder());
+  }
+
+  /** The encoder's memory is so small that most collections need several rounds and the file. */
+  private boolean write(
+      KeyType type, List<Element> elements, @Nullable CollectionHeader header, Put.Builder put) {
+    try (ValueEncoder value = new ValueEncoder(type, new Random(7), this::scratchFile, 20_000)) {
+      elements.forEach(value::add);
+      put.setKey(KEY).setType(type.stored()).setValue(value.finish(header));
+      return CollectionWriter.write(this::send, put.build(), value.parts());
+    }
+  }
+
+  private boolean writeIfAbsent(List<Element> list) {
+    return write(KeyType.LIST, list, null, Put.newBuilder().setCondition(Conditions.ABSENT));
+  }
+
+  private SeekableByteChannel scratchFile() {
+    try {
+      return Files.newByteChannel(
+          Files.createTempFile(temp, "pages", ""),
+          StandardOpenOption.READ,
+          StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Acts before each request of an upload that has stored some pages. */
+  private void duringUpload(Runnable action) {
+    beforeRequest =
+        () -> {
+          if (redis.storedParts() > 0) {
+            action.run();
+          }
+        };
   }
 
   private CollectionReader reader() {
@@ -99,9 +146,8 @@ class DumpTest {
   @CsvSource({"LIST, LLEN", "SET, SCARD", "HASH, HLEN", "ZSET, ZCARD", "STREAM, XLEN"})
   void whatIsWrittenInPiecesIsWhatCommandsAndAReaderSee(KeyType type, String length) {
     List<Element> all = elements(type, 2_300, 0);
-    CollectionWriter writer = writer(type, redis.now() + 60_000, false);
-    assertThat(writer.append(all.subList(0, 1_200), null)).isTrue();
-    assertThat(writer.append(all.subList(1_200, 2_300), null)).isTrue();
+    assertThat(write(type, all, null, Put.newBuilder().setExpiresAtMillis(redis.now() + 60_000)))
+        .isTrue();
 
     assertThat(redis.call(length, "k")).isEqualTo(Reply.integer(2_300));
     assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(60));
@@ -109,18 +155,11 @@ class DumpTest {
   }
 
   @Test
-  void manyPiecesAtOnceWriteEachPageAboutOnce() {
+  void eachPageIsSentOnce() {
     List<Element> all = elements(KeyType.SET, 10_000, 200);
-    int[] edits = {0};
-    Function<KvRequest, KvAnswer> counting =
-        request -> {
-          edits[0] += ((KvRequest.Txn) request).ops().getFirst().getPut().getEditsCount();
-          return send(request);
-        };
-    new CollectionWriter(counting, new Random(7), KEY, KeyType.SET, 0, false, Levels.NEWEST)
-        .append(all, null);
+    write(KeyType.SET, all);
 
-    assertThat((long) edits[0]).isLessThan(redis.storedParts() * 3 / 2);
+    assertThat(edits).isEqualTo(redis.storedParts());
     assertSame(KeyType.SET, rest(reader()), all);
   }
 
@@ -128,7 +167,7 @@ class DumpTest {
   @EnumSource(names = {"LIST", "SET", "HASH", "ZSET", "STREAM"})
   void pagesByRankHaveEveryElementAndReadOnlyTheirOwnParts(KeyType type) {
     List<Element> all = elements(type, 600, 100);
-    writer(type, 0, false).append(all, null);
+    write(type, all);
 
     List<Element> read = new ArrayList<>();
     for (int from = 0; from < 700; from += 70) {
@@ -158,18 +197,14 @@ class DumpTest {
   void largeElementsExceedNoLimitOfARequest(KeyType type) {
     List<Element> all = elements(type, 6, RedisFixture.MAX_VALUE_BYTES - 20);
 
-    assertThat(writer(type, 0, false).whole(all, null, 0)).isEmpty();
-    assertThat(writer(type, 0, false).append(all, null)).isTrue();
+    assertThat(write(type, all)).isTrue();
     assertSame(type, rest(reader()), all);
   }
 
   @Test
   void aPieceThatOnlyRepeatsMembersLeavesTheSetAsItIs() {
     List<Element> all = elements(KeyType.SET, 500, 0);
-    CollectionWriter writer = writer(KeyType.SET, 0, false);
-    writer.append(all, null);
-
-    assertThat(writer.append(all, null)).isTrue();
+    assertThat(write(KeyType.SET, Stream.concat(all.stream(), all.stream()).toList())).isTrue();
     assertSame(KeyType.SET, rest(reader()), all);
   }
 
@@ -182,7 +217,7 @@ class DumpTest {
   })
   void aWriterBeforeEveryRequestCostsNoElement(KeyType type, String command) {
     List<Element> all = elements(type, 2_300, 100);
-    writer(type, 0, false).append(all, null);
+    write(type, all);
     int[] number = {0};
     beforeRequest = () -> redis.run(command.formatted(++number[0]));
 
@@ -195,7 +230,7 @@ class DumpTest {
 
   @Test
   void aListWhoseElementsHaveMovedSaysSo() {
-    writer(KeyType.LIST, 0, false).append(elements(KeyType.LIST, 3_500, 0), null);
+    write(KeyType.LIST, elements(KeyType.LIST, 3_500, 0));
     CollectionReader reader = reader();
     reader.next();
     assertThat(reader.hasShifted()).isFalse();
@@ -209,7 +244,7 @@ class DumpTest {
 
   @Test
   void aCollectionThatIsReplacedByAStringEnds() {
-    writer(KeyType.SET, 0, false).append(elements(KeyType.SET, 3_500, 0), null);
+    write(KeyType.SET, elements(KeyType.SET, 3_500, 0));
     CollectionReader reader = reader();
     reader.next();
     redis.run("SET k v");
@@ -219,24 +254,41 @@ class DumpTest {
 
   @Test
   void aWriterStopsAtAKeyThatExistsOrHasChanged() {
-    List<Element> some = elements(KeyType.LIST, 2, 0);
-    CollectionWriter first = writer(KeyType.LIST, 0, true);
-    assertThat(first.append(some, null)).isTrue();
-    redis.run("RPUSH k other");
+    List<Element> all = elements(KeyType.LIST, 30, 100_000);
+    duringUpload(() -> redis.run("SET k other"));
 
-    assertThat(first.append(some, null)).isFalse();
-    assertThat(first.discard()).isFalse();
-    assertThat(writer(KeyType.LIST, 0, true).append(some, null)).isFalse();
-    assertThat(redis.run("LLEN k")).isEqualTo(Reply.integer(3));
+    assertThatThrownBy(() -> writeIfAbsent(all)).hasMessageContaining("replaced during its import");
+    assertThat(writeIfAbsent(all)).isFalse();
+    assertThat(redis.run("GET k")).isEqualTo(Reply.bulk("other"));
+  }
+
+  @Test
+  void aKilledWriterLeavesNothingReadableAndItsRepetitionFinishes() {
+    List<Element> all = elements(KeyType.LIST, 30, 100_000);
+    duringUpload(() -> {
+      throw new IllegalStateException("killed");
+    });
+    assertThatThrownBy(() -> writeIfAbsent(all)).hasMessage("killed");
+    beforeRequest = () -> {};
+
+    for (String command : List.of("LLEN k", "RPUSH k x", "LPOP k")) {
+      assertThat(redis.run(command)).isEqualTo(Reply.error("LOADING the key is being imported"));
+    }
+    assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(120));
+    assertThat(writeIfAbsent(all)).isTrue();
+    assertSame(KeyType.LIST, rest(reader()), all);
+    assertThat(redis.run("TTL k")).isEqualTo(Reply.integer(-1));
   }
 
   @Test
   void aDiscardedCollectionLeavesNoPart() {
-    CollectionWriter writer = writer(KeyType.SET, 0, false);
-    writer.append(elements(KeyType.SET, 500, 0), null);
-    assertThat(redis.storedParts()).isPositive();
+    duringUpload(() -> {
+      beforeRequest = () -> {};
+      throw new DumpException("refused");
+    });
 
-    assertThat(writer.discard()).isTrue();
+    assertThatThrownBy(() -> write(KeyType.SET, elements(KeyType.SET, 30, 100_000)))
+        .hasMessage("refused");
     assertThat(redis.storedParts()).isZero();
   }
 
@@ -248,7 +300,7 @@ class DumpTest {
     assertThat(rest(reader)).isEmpty();
     redis.run("DEL k");
 
-    send(writer(KeyType.STREAM, 0, false).whole(List.of(), reader.header(), 0).orElseThrow());
+    write(KeyType.STREAM, List.of(), reader.header(), Put.newBuilder());
 
     assertThat(reader().header()).isEqualTo(new StreamHeader(new Id(7, 1), 1, new Id(7, 1)));
     assertThat(redis.run("XADD k 7-* f v")).isEqualTo(Reply.bulk("7-2"));
@@ -272,7 +324,7 @@ class DumpTest {
   @Test
   void groupsFollowAStreamsEntries() {
     List<Element> all = streamWithGroups();
-    assertThat(writer(KeyType.STREAM, 0, false).append(all, null)).isTrue();
+    assertThat(write(KeyType.STREAM, all)).isTrue();
 
     CollectionReader reader = reader();
     assertThat(reader.groups()).isEqualTo(2);
@@ -283,7 +335,7 @@ class DumpTest {
 
   @Test
   void aGroupThatWorksWhileItIsReadEndsWithTheEntriesOfTheCopy() {
-    writer(KeyType.STREAM, 0, false).append(streamWithGroups(), null);
+    write(KeyType.STREAM, streamWithGroups());
     CollectionReader reader = reader();
     redis.run("XADD k 9999 f v");
     redis.run("XREADGROUP GROUP \"\" c0000 STREAMS k >");
@@ -295,31 +347,32 @@ class DumpTest {
   }
 
   @Test
-  void wrongGroupsAndThoseBelowTheirLevelAreNotWritten() {
+  void wrongGroupsAreNotWritten() {
     Element group = new Element.Group(bytes("g"), Id.MIN, -1);
     Element pending = new Element.Pending(bytes("g"), new Id(1, 0), bytes("c"), 0, 1);
-    CollectionWriter writer = writer(KeyType.STREAM, 0, false);
-    CollectionWriter old =
-        new CollectionWriter(this::send, new Random(7), KEY, KeyType.STREAM, 0, false, Levels.V0_4);
 
-    assertThatThrownBy(() -> writer.append(List.of(pending), null))
+    assertThatThrownBy(() -> write(KeyType.STREAM, List.of(pending)))
         .hasMessageContaining("before its group");
-    assertThatThrownBy(() -> writer.append(List.of(group, group), null))
+    assertThatThrownBy(() -> write(KeyType.STREAM, List.of(group, group)))
         .hasMessage("a group comes twice");
-    assertThatThrownBy(() -> writer.append(List.of(group, pending, pending), null))
+    assertThatThrownBy(() -> write(KeyType.STREAM, List.of(group, pending, pending)))
         .hasMessageContaining("pending twice");
-    assertThatThrownBy(() -> old.whole(List.of(group), null, 0)).hasMessageContaining("level 6");
+
     assertThat(redis.run("EXISTS k")).isEqualTo(Reply.ZERO);
   }
 
   @Test
   void theIdsOfAStreamMustAscend() {
     List<Element> entries = elements(KeyType.STREAM, 2, 0);
-    CollectionWriter writer = writer(KeyType.STREAM, 0, false);
 
-    assertThatThrownBy(() -> writer.append(entries.reversed(), null))
+    assertThatThrownBy(() -> write(KeyType.STREAM, entries.reversed()))
         .hasMessage("the id 1-0 is not above 2-0");
-    assertThatThrownBy(() -> writer.append(entries, new StreamHeader(new Id(1, 0), 2, Id.MIN)))
+    assertThatThrownBy(() ->
+            write(
+                KeyType.STREAM,
+                entries,
+                new StreamHeader(new Id(1, 0), 2, Id.MIN),
+                Put.newBuilder()))
         .hasMessage("its last id 1-0 is below the entry 2-0");
   }
 

@@ -8,6 +8,7 @@ import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.text.DidYouMean;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;

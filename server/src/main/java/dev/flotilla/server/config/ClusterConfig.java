@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
+import dev.flotilla.text.DidYouMean;
 import dev.flotilla.tls.CertificateFiles;
 import java.net.URI;
 import java.nio.file.Path;

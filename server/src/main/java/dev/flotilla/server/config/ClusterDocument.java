@@ -10,6 +10,7 @@ import dev.flotilla.server.config.ClusterConfig.Node;
 import dev.flotilla.server.config.Tuning.Limits;
 import dev.flotilla.server.config.Tuning.Reads;
 import dev.flotilla.server.config.Tuning.Timings;
+import dev.flotilla.text.DidYouMean;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,6 +2,7 @@ package dev.flotilla.server.config;
 
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.text.Booleans;
+import dev.flotilla.text.DidYouMean;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Sizes;

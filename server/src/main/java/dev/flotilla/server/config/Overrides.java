@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.text.DidYouMean;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -41,6 +41,7 @@ class DistributionIT {
           "flotilla-proto",
           "flotilla-raft-node",
           "flotilla-redis",
+          "flotilla-transfer",
           "flotilla-server",
           "grpc-",
           "gson",

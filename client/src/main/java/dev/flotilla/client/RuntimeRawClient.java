@@ -1,0 +1,40 @@
+package dev.flotilla.client;
+
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.RawClient;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The {@link RawClient} of a connected client. */
+final class RuntimeRawClient extends RawClient {
+  private final ClientRuntime runtime;
+  private final CallOptions options;
+
+  RuntimeRawClient(ClientRuntime runtime, CallOptions options) {
+    this.runtime = runtime;
+    this.options = options;
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> send(KvRequest request) {
+    return runtime.execute(request, options);
+  }
+
+  @Override
+  public List<CompletableFuture<KvAnswer>> sendAll(List<KvRequest> requests) {
+    return runtime.executeAll(requests, options);
+  }
+
+  @Override
+  public boolean combinesWrites() {
+    return runtime.path.keys().combinesWrites(options);
+  }
+
+  @Override
+  public SlotTable slots() {
+    return runtime.path.keys().slots();
+  }
+}

@@ -1,0 +1,114 @@
+package dev.flotilla.redis.dump;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Pages by number: the first in memory, and the rest in a temporary file. */
+final class PageFile implements AutoCloseable {
+  /** A page that fills up stays in its place in the file. */
+  private static final int MIN_SLOT_BYTES = 2_100;
+
+  private final Supplier<SeekableByteChannel> files;
+  private final long maxMemoryBytes;
+  private final List<ByteString> inMemory = new ArrayList<>();
+  private long[] offsets = {};
+  private int[] lengths = {};
+  private @Nullable SeekableByteChannel file;
+  private long fileBytes;
+  private long bytes;
+  private int end;
+
+  PageFile(Supplier<SeekableByteChannel> files, long maxMemoryBytes) {
+    this.files = files;
+    this.maxMemoryBytes = maxMemoryBytes;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** Returns the number after the highest page's. */
+  int end() {
+    return end;
+  }
+
+  /**
+   * @param page empty to delete the page
+   */
+  void put(int number, ByteString page) {
+    end = Math.max(end, number + 1);
+    if (end > lengths.length) {
+      lengths = Arrays.copyOf(lengths, 2 * end);
+      offsets = Arrays.copyOf(offsets, 2 * end);
+    }
+    int before = lengths[number];
+    lengths[number] = page.size();
+    bytes += page.size() - before;
+    while (file == null && bytes <= maxMemoryBytes && inMemory.size() <= number) {
+      inMemory.add(ByteString.EMPTY);
+    }
+    if (number < inMemory.size()) {
+      inMemory.set(number, page);
+      return;
+    }
+    if (before == 0 || page.size() > Math.max(before, MIN_SLOT_BYTES)) {
+      offsets[number] = fileBytes;
+      fileBytes += Math.max(page.size(), MIN_SLOT_BYTES);
+    }
+    try {
+      SeekableByteChannel slot = seek(number);
+      for (ByteBuffer rest = page.asReadOnlyByteBuffer(); rest.hasRemaining(); ) {
+        slot.write(rest);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns an empty string if there is no such page. */
+  ByteString get(int number) {
+    if (number < inMemory.size()) {
+      return inMemory.get(number);
+    }
+    ByteBuffer page = ByteBuffer.allocate(lengths[number]);
+    try {
+      SeekableByteChannel slot = seek(number);
+      while (page.hasRemaining()) {
+        if (slot.read(page) < 0) {
+          throw new EOFException();
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return UnsafeByteOperations.unsafeWrap(page.array());
+  }
+
+  private SeekableByteChannel seek(int number) throws IOException {
+    if (file == null) {
+      file = files.get();
+    }
+    return file.position(offsets[number]);
+  }
+
+  @Override
+  public void close() {
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,37 @@
+package dev.flotilla.redis.dump;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.KeyView;
+import org.jspecify.annotations.Nullable;
+
+/** The part of a {@link KeyView} that the trees of one collection use outside a command. */
+abstract class TreeView implements KeyView {
+  @Override
+  public final @Nullable ByteString part(ByteString key, long number) {
+    throw notForTrees();
+  }
+
+  @Override
+  public final void prefetchPart(ByteString key, long number) {
+    throw notForTrees();
+  }
+
+  @Override
+  public final void expire(ByteString key, long expiresAtMillis) {
+    throw notForTrees();
+  }
+
+  @Override
+  public final boolean delete(ByteString key) {
+    throw notForTrees();
+  }
+
+  @Override
+  public final long now() {
+    throw notForTrees();
+  }
+
+  private static UnsupportedOperationException notForTrees() {
+    return new UnsupportedOperationException("a tree that is read or filled does not need this");
+  }
+}

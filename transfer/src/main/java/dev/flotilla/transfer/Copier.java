@@ -1,0 +1,60 @@
+package dev.flotilla.transfer;
+
+import com.google.protobuf.ByteString;
+
+/** Copies everything from a source to a target. */
+public final class Copier {
+  private static final int ELEMENTS_PER_UPDATE = 1_024;
+
+  private final KeySource source;
+  private final CopyProgress progress;
+  private long keys;
+  private long elements;
+
+  private Copier(KeySource source, CopyProgress progress) {
+    this.source = source;
+    this.progress = progress;
+  }
+
+  /**
+   * @throws TransferException if the source or the target fails; the target is then unfinished
+   */
+  public static void copy(KeySource source, KeyTarget target, CopyProgress progress)
+      throws InterruptedException {
+    Copier copier = new Copier(source, progress);
+    try {
+      for (SourceItem item = source.next(); item != null; item = source.next()) {
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        }
+        switch (item) {
+          case SourceKey key -> copier.write(key, target);
+          case SourceItem.Library(ByteString code) -> target.writeLibrary(code);
+        }
+      }
+    } catch (DamagedInputException e) {
+      target.flush();
+      throw e.withAdvice();
+    }
+    target.finish();
+  }
+
+  private void write(SourceKey key, KeyTarget target) {
+    SourceKey.Value counted = receiver -> key.value().read(receiver.andThen(_ -> countElement()));
+    try {
+      target.write(
+          new SourceKey(
+              key.name(), key.type(), key.expiresAtMillis(), key.revision(), key.line(), counted));
+      progress.update(++keys, source.fractionRead());
+    } catch (AbandonedValueException e) {
+      // The source has reported the key, or returns it again.
+    }
+  }
+
+  /** A single collection can take minutes, so progress is also shown within a key. */
+  private void countElement() {
+    if (++elements % ELEMENTS_PER_UPDATE == 0) {
+      progress.update(keys, source.fractionRead());
+    }
+  }
+}

@@ -1,0 +1,60 @@
+package dev.flotilla.transfer;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/** Shows how far long work has come, and extrapolates the time left from the average rate. */
+public final class CopyProgress {
+  public static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
+
+  private final String verb;
+  private final LongSupplier nanoTime;
+  private final long intervalNanos;
+  private final Consumer<String> lines;
+  private final long startNanos;
+  private long shownAtNanos;
+
+  /**
+   * @param verb begins each line, such as "copied"
+   * @param interval also passes before the first line, so short work prints none
+   */
+  public CopyProgress(
+      String verb, LongSupplier nanoTime, Duration interval, Consumer<String> lines) {
+    this.verb = verb;
+    this.nanoTime = nanoTime;
+    this.intervalNanos = interval.toNanos();
+    this.lines = lines;
+    this.startNanos = nanoTime.getAsLong();
+    this.shownAtNanos = startNanos;
+  }
+
+  public static CopyProgress silent() {
+    return new CopyProgress("", () -> 0, LOG_INTERVAL, _ -> {});
+  }
+
+  /**
+   * @param fraction the share of the work that is done; 0 if it is unknown
+   */
+  public void update(long keys, double fraction) {
+    long now = nanoTime.getAsLong();
+    if (now - shownAtNanos < intervalNanos) {
+      return;
+    }
+    shownAtNanos = now;
+    String line = "%s: %,d keys".formatted(verb, keys);
+    if (fraction > 0 && fraction < 1) {
+      Duration left = Duration.ofNanos((long) ((now - startNanos) * (1 - fraction) / fraction));
+      line += ", %d %%, about %s left".formatted((int) (100 * fraction), rounded(left));
+    }
+    lines.accept(line);
+  }
+
+  /** Formats an estimate, which is never less than a second. */
+  public static String rounded(Duration time) {
+    if (time.toHours() > 0) {
+      return time.toHours() + " h " + time.toMinutesPart() + " min";
+    }
+    return time.toMinutes() > 1 ? time.toMinutes() + " min" : Math.max(1, time.toSeconds()) + " s";
+  }
+}

@@ -1,0 +1,96 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.transfer.TransferException;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists a range of keys in order. While one page is consumed, the next is listed, and the roots of
+ * collections are read in a few requests, because a listing has only the values of strings.
+ */
+final class PrefetchingScan {
+  private static final int PAGE_KEYS = 1_000;
+
+  /** A root has little more than 8 KiB, so this many fit in one answer. */
+  private static final int ROOTS_PER_READ = 250;
+
+  /**
+   * @param root gives the answer to {@link CollectionReader#request}; null for a string
+   */
+  record Listed(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {}
+
+  private final StoreConnection cluster;
+  private final KeyInterval range;
+  private final Queue<Listed> ready = new ArrayDeque<>();
+  private @Nullable CompletableFuture<KvAnswer> nextPage;
+
+  PrefetchingScan(StoreConnection cluster, KeyInterval range) {
+    this.cluster = cluster;
+    this.range = range;
+    this.nextPage = cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
+  }
+
+  /** Returns null at the end. */
+  @Nullable Listed next() {
+    Listed next = ready.poll();
+    while (nextPage != null && next == null) {
+      add(nextPage.join());
+      next = ready.poll();
+    }
+    return next;
+  }
+
+  private void add(KvAnswer answer) {
+    if (!(answer instanceof KvAnswer.Keys page)) {
+      String reason = Refusals.reason(answer) + ".";
+      throw answer instanceof KvAnswer.Failed failed && failed.code().retryable()
+          ? TransferException.unavailable(reason, "The export is incomplete. See flotilla status.")
+          : TransferException.failed(reason, "");
+    }
+    Map<ByteString, Supplier<KvAnswer>> roots = new HashMap<>();
+    page.keys().stream()
+        .filter(KvAnswer.Key::isTyped)
+        .map(KvAnswer.Key::name)
+        .collect(Collectors.groupingBy(cluster::groupOf))
+        .values()
+        .forEach(names ->
+            names.stream()
+                .gather(Gatherers.windowFixed(ROOTS_PER_READ))
+                .forEach(some -> readRoots(some, roots)));
+    ByteString start = page.next();
+    nextPage =
+        start == null
+            ? null
+            : cluster.send(new KvRequest.Scan(range.startingAt(start), PAGE_KEYS, true));
+    page.keys()
+        .forEach(key -> ready.add(new Listed(key, key.isTyped() ? roots.get(key.name()) : null)));
+  }
+
+  private void readRoots(List<ByteString> names, Map<ByteString, Supplier<KvAnswer>> roots) {
+    CompletableFuture<KvAnswer> all = cluster.send(CollectionReader.request(names));
+    for (int i = 0; i < names.size(); i++) {
+      int index = i;
+      roots.put(
+          names.get(i),
+          () ->
+              all.join() instanceof KvAnswer.Committed read
+                  ? new KvAnswer.Committed(
+                      read.group(), read.term(), List.of(read.results().get(index)))
+                  : cluster.call(CollectionReader.request(names.get(index))));
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.client.routing.RawClient;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.slot.Slots;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends the requests of an import or export. Futures always complete normally. */
+public interface StoreConnection {
+  CompletableFuture<KvAnswer> send(KvRequest request);
+
+  default KvAnswer call(KvRequest request) {
+    return send(request).join();
+  }
+
+  default List<CompletableFuture<KvAnswer>> sendAll(List<KvRequest> requests) {
+    return requests.stream().map(this::send).toList();
+  }
+
+  /** Returns whether {@link #sendAll} puts several writes into one log entry. */
+  default boolean combinesWrites() {
+    return true;
+  }
+
+  /** Returns the group that probably owns a key. A wrong answer only costs time. */
+  default int groupOf(ByteString key) {
+    return 0;
+  }
+
+  static StoreConnection of(FlotillaClient client) {
+    RawClient raw = RawClient.of(client);
+    return new StoreConnection() {
+      @Override
+      public CompletableFuture<KvAnswer> send(KvRequest request) {
+        return raw.send(request);
+      }
+
+      @Override
+      public List<CompletableFuture<KvAnswer>> sendAll(List<KvRequest> requests) {
+        return raw.sendAll(requests);
+      }
+
+      @Override
+      public boolean combinesWrites() {
+        return raw.combinesWrites();
+      }
+
+      @Override
+      public int groupOf(ByteString key) {
+        return raw.slots().groupOf(Slots.of(key));
+      }
+    };
+  }
+}

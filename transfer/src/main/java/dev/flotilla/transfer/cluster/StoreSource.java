@@ -1,0 +1,219 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.SourceItem;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a range of a cluster's keys, in order. Different keys are read at different instants. */
+public final class StoreSource implements KeySource {
+  /** The two forms of an export. */
+  public enum Mode {
+    /** Every key is read once, and functions are the key in which the cluster stores them. */
+    AS_STORED,
+    /**
+     * A collection that changes is abandoned and read again, because one repeated member makes
+     * Redis refuse a whole file. Functions are libraries.
+     */
+    FOR_REDIS
+  }
+
+  // A collection that changes is read again until one of these limits is reached.
+  private static final int MAX_READS = 10;
+  private static final long MAX_WASTED_ELEMENTS = 100_000;
+
+  private final StoreConnection cluster;
+  private final PrefetchingScan scan;
+  private final Mode mode;
+  private final LongSupplier expectedKeys;
+  private final CopyReport report;
+  private final Queue<ByteString> libraries = new ArrayDeque<>();
+  private long listedKeys;
+  private @Nullable ByteString toReadAgain;
+  private int reads;
+  private long wastedElements;
+
+  /**
+   * @param expectedKeys estimates the keys in the range, for the time left; 0 while unknown
+   */
+  public StoreSource(
+      StoreConnection cluster,
+      KeyInterval range,
+      Mode mode,
+      LongSupplier expectedKeys,
+      CopyReport report) {
+    this.cluster = cluster;
+    this.scan = new PrefetchingScan(cluster, range);
+    this.mode = mode;
+    this.expectedKeys = expectedKeys;
+    this.report = report;
+  }
+
+  @Override
+  public double fractionRead() {
+    long expected = expectedKeys.getAsLong();
+    return expected == 0 ? 0 : (double) listedKeys / expected;
+  }
+
+  @Override
+  public @Nullable SourceItem next() {
+    ByteString changed = toReadAgain;
+    toReadAgain = null;
+    SourceKey key =
+        changed == null ? null : open(changed, cluster.call(CollectionReader.request(changed)));
+    while (key == null && libraries.isEmpty()) {
+      PrefetchingScan.Listed listed = scan.next();
+      if (listed == null) {
+        return null;
+      }
+      listedKeys++;
+      reads = 0;
+      wastedElements = 0;
+      key = open(listed.key(), listed.root());
+    }
+    return key == null ? new SourceItem.Library(libraries.remove()) : key;
+  }
+
+  /** Returns null if the key is gone, is unreadable, or holds the libraries. */
+  private @Nullable SourceKey open(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {
+    if (mode == Mode.FOR_REDIS && key.name().equals(StoredLibraries.KEY)) {
+      try {
+        libraries.addAll(new StoredLibraries(cluster::call).sources());
+      } catch (DumpException e) {
+        unreadable(key.name(), e);
+      }
+      return null;
+    }
+    ByteString value = key.value();
+    if (value != null) {
+      return new SourceKey(
+          key.name(),
+          KeyType.STRING,
+          key.expiresAtMillis(),
+          key.revision(),
+          0,
+          SourceKey.Value.ofString(value));
+    }
+    return root == null ? largeString(key.name()) : open(key.name(), root.get());
+  }
+
+  private @Nullable SourceKey open(ByteString name, KvAnswer root) {
+    try {
+      return CollectionReader.open(cluster::call, name, root)
+          .map(reader ->
+              new SourceKey(
+                  name,
+                  reader.type(),
+                  reader.expiresAtMillis(),
+                  reader.revision(),
+                  0,
+                  elements -> read(name, reader, elements)))
+          .orElse(null);
+    } catch (DumpException e) {
+      unreadable(name, e);
+      return null;
+    }
+  }
+
+  /** A listing omits large values. A cluster whose level has no transactions needs a plain read. */
+  private @Nullable SourceKey largeString(ByteString name) {
+    KvAnswer answer = cluster.call(CollectionReader.request(name));
+    if (!(answer instanceof KvAnswer.Committed)) {
+      KvAnswer plain =
+          cluster.call(
+              KvRequest.Read.ofValue(
+                  name.toByteArray(), KvRequest.INLINE_BYTES, KvRequest.Consistency.LINEARIZABLE));
+      if (plain instanceof KvAnswer.Absent) {
+        return null;
+      }
+      if (plain instanceof KvAnswer.Found found && found.complete()) {
+        return new SourceKey(
+            name,
+            KeyType.STRING,
+            found.expiresAtMillis(),
+            found.revision(),
+            0,
+            SourceKey.Value.ofString(found.value()));
+      }
+    }
+    return open(name, answer);
+  }
+
+  private @Nullable CollectionHeader read(
+      ByteString name, CollectionReader reader, Consumer<Element> elements) {
+    boolean hasAttempts = ++reads < MAX_READS && wastedElements <= MAX_WASTED_ELEMENTS;
+    long count = 0;
+    do {
+      List<Element> piece;
+      try {
+        piece = reader.next();
+      } catch (DumpException e) {
+        unreadable(name, e);
+        throw new AbandonedValueException();
+      }
+      boolean isStale =
+          mode == Mode.FOR_REDIS
+              ? reader.hasChanged()
+              : count == 0 && (reader.hasShifted() || reader.wasReplaced());
+      count += piece.size();
+      if (isStale && hasAttempts) {
+        wastedElements += count;
+        toReadAgain = name;
+        throw new AbandonedValueException();
+      }
+      piece.forEach(elements);
+    } while (reader.hasMore());
+    if (reader.hasChanged()) {
+      reportChange(OneLine.ofBytes(name.toByteArray()), reader);
+    }
+    if (count == 0 && !reader.type().hasHeader()) {
+      throw new AbandonedValueException(); // the key was deleted meanwhile
+    }
+    return reader.header();
+  }
+
+  private void reportChange(String name, CollectionReader reader) {
+    if (mode == Mode.AS_STORED) {
+      if (reader.hasShifted() || reader.wasReplaced()) {
+        report.fail(
+            "warning: the %s %s changed while it was read, so elements may be missing or repeated"
+                .formatted(reader.type().redisName(), name));
+      }
+    } else if (reader.wasReplaced()) {
+      report.omit(name, "it was replaced during each read");
+      throw new AbandonedValueException();
+    } else {
+      report.fail("not of one instant: " + name + ": it changed during each read");
+    }
+  }
+
+  private void unreadable(ByteString name, DumpException e) {
+    if (e.isOfCluster() || mode == Mode.AS_STORED) {
+      throw TransferException.failed(
+          "The key %s cannot be read: %s.".formatted(Refusals.printable(name), e.getMessage()),
+          "The export is incomplete.",
+          e);
+    }
+    report.omit(OneLine.ofBytes(name.toByteArray()), String.valueOf(e.getMessage()));
+  }
+}

@@ -1,0 +1,176 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.Conditions;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.dump.CollectionWriter;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.dump.ValueEncoder;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.file.ScratchFiles;
+import java.io.UncheckedIOException;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Writes keys into a running cluster. Each key appears whole or not at all. */
+public final class StoreTarget implements KeyTarget {
+  /** A collection with more bytes in its pages is uploaded in several requests. */
+  private static final int MAX_SINGLE_REQUEST_BYTES = 3 << 20;
+
+  private static final Pattern LIBRARY_NAME = Pattern.compile("(?i)name=(\\w{1,100})");
+
+  private final StoreConnection cluster;
+  private final int level;
+  private final boolean keepsExisting;
+  private final LongSupplier clockMillis;
+  private final RandomGenerator stamps;
+  private final ScratchFiles scratch;
+  private final CopyReport report;
+  private final WritePipeline writes;
+
+  /**
+   * @param level the cluster's feature level
+   * @param keepsExisting whether keys that exist are named and left as they are
+   */
+  public StoreTarget(
+      StoreConnection cluster,
+      int level,
+      boolean keepsExisting,
+      LongSupplier clockMillis,
+      RandomGenerator stamps,
+      ScratchFiles scratch,
+      CopyReport report) {
+    this.cluster = cluster;
+    this.level = level;
+    this.keepsExisting = keepsExisting;
+    this.clockMillis = clockMillis;
+    this.stamps = stamps;
+    this.scratch = scratch;
+    this.report = report;
+    this.writes = new WritePipeline(cluster, level >= Levels.V0_4, this::answered);
+  }
+
+  @Override
+  public void write(SourceKey key) {
+    Put.Builder put = Put.newBuilder().setKey(key.name());
+    if (keepsExisting) {
+      put.setCondition(Conditions.ABSENT);
+    }
+    if (level >= Levels.V0_4) {
+      put.setExpiresAtMillis(Math.min(key.expiresAtMillis(), TxnLimits.MAX_EXPIRES_AT_MILLIS));
+    } else if (key.expiresAtMillis() != 0) {
+      put.setTtlMillis(Math.max(1, key.expiresAtMillis() - clockMillis.getAsLong()));
+    }
+    if (key.type() == KeyType.STRING) {
+      key.value().read(string -> put.setValue(((Element.Value) string).value()));
+      writes.add(key, put.setRestoredRevision(key.revision()));
+      return;
+    }
+    try (ValueEncoder value = new ValueEncoder(key.type(), stamps, scratch)) {
+      put.setValue(value.finish(key.value().read(value::add))).setType(key.type().stored());
+      writeCollection(key, put, value);
+    } catch (DumpException e) {
+      flush();
+      failed(key, String.valueOf(e.getMessage()), !e.isOfCluster());
+    } catch (UncheckedIOException e) {
+      throw scratch.failure(key, e);
+    }
+  }
+
+  private void writeCollection(SourceKey key, Put.Builder put, ValueEncoder value) {
+    if (value.hasGroups() && level < Levels.V0_5) {
+      flush();
+      failed(
+          key,
+          "consumer groups need level %d, which flotilla upgrade finalize brings"
+              .formatted(Levels.V0_5),
+          true);
+    } else if (value.partBytes() == 0) {
+      writes.add(key, put.setRestoredRevision(key.revision()));
+    } else if (value.partBytes() <= MAX_SINGLE_REQUEST_BYTES) {
+      value.parts().forEachRemaining(put::addEdits);
+      writes.add(key, put);
+    } else {
+      flush();
+      if (CollectionWriter.write(cluster::call, put.build(), value.parts())) {
+        report.countWritten();
+      } else {
+        report.keep(key);
+      }
+    }
+  }
+
+  private void answered(SourceKey key, KvAnswer answer) {
+    KvAnswer cause = DumpException.cause(answer);
+    switch (answer.outcome()) {
+      case APPLIED -> report.countWritten();
+      case UNKNOWN ->
+          throw stopped(key, "may or may not have been written: " + Refusals.reason(cause));
+      case NOT_APPLIED -> {
+        if (cause instanceof KvAnswer.ConditionFailed) {
+          report.keep(key);
+        } else {
+          failed(key, Refusals.reason(cause), DumpException.isTooLarge(answer));
+        }
+      }
+    }
+  }
+
+  /** A line of a text file can be corrected, so its failure always stops the import. */
+  private void failed(SourceKey key, String reason, boolean concernsOnlyThisKey) {
+    if (!concernsOnlyThisKey || key.line() > 0) {
+      throw stopped(key, "was not written: " + reason);
+    }
+    report.omit(key.describe(), reason);
+  }
+
+  private TransferException stopped(SourceKey key, String outcome) {
+    boolean hasLine = key.line() > 0;
+    String written =
+        hasLine
+            ? "All lines before %d are written.".formatted(key.line())
+            : "At least %,d keys were written.".formatted(report.written());
+    return TransferException.failed(
+        "The key %s %s.".formatted(hasLine ? "of line " + key.line() : key.describe(), outcome),
+        written + " The same command may run again.");
+  }
+
+  @Override
+  public void writeLibrary(ByteString code) {
+    Matcher name = LIBRARY_NAME.matcher(code.toStringUtf8());
+    String library = "the library " + (name.find() ? name.group(1) : "without a name");
+    try {
+      if (level < Levels.V0_5) {
+        report.omit(library, "functions need flotilla upgrade finalize");
+      } else if (new StoredLibraries(cluster::call).load(code, keepsExisting)) {
+        report.countLibrary();
+      } else {
+        report.note("exists already: " + library);
+      }
+    } catch (DumpException e) {
+      report.omit(library, OneLine.printable(String.valueOf(e.getMessage())));
+    }
+  }
+
+  @Override
+  public void flush() {
+    writes.flush();
+  }
+
+  @Override
+  public void finish() {
+    flush();
+  }
+}

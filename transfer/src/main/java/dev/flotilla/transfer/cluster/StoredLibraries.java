@@ -1,0 +1,44 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.redis.dump.RemoteSteps;
+import dev.flotilla.redis.lua.FunctionLibraries;
+import dev.flotilla.redis.view.RedisKeys;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+
+/** The cluster's libraries of functions. Methods throw {@link DumpException}. */
+public final class StoredLibraries {
+  public static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);
+
+  private final Function<KvRequest, KvAnswer> cluster;
+  private final RandomGenerator stamps = new SecureRandom();
+  private final FunctionLibraries compiler = new FunctionLibraries();
+
+  public StoredLibraries(Function<KvRequest, KvAnswer> cluster) {
+    this.cluster = cluster;
+  }
+
+  public List<ByteString> sources() {
+    return RemoteSteps.run(cluster, stamps, KEY, view -> FunctionLibraries.sources(view, KEY));
+  }
+
+  /** Returns false if it has left a library of that name as it is. */
+  public boolean load(ByteString source, boolean keepsExisting) {
+    return RemoteSteps.run(
+        cluster,
+        stamps,
+        KEY,
+        view -> {
+          if (keepsExisting && FunctionLibraries.hasNamesake(view, KEY, source)) {
+            return false;
+          }
+          compiler.replace(view, KEY, source);
+          return true;
+        });
+  }
+}

@@ -1,0 +1,150 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.slot.Slots;
+import dev.flotilla.transfer.SourceKey;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends writes of single keys in batches, several batches at a time, and reports their answers in
+ * order. A repeated key waits for its earlier write, so that its last value wins.
+ *
+ * <p>Writes that the connection cannot combine share a transaction with others of their group, only
+ * to save log entries. If that transaction is refused, each write is sent alone for its own answer.
+ */
+final class WritePipeline {
+  private static final int BATCH_KEYS = 1_000;
+  private static final int BATCH_BYTES = 1 << 20;
+  private static final int MAX_BATCHES_IN_FLIGHT = 4;
+
+  private static final class Write {
+    final SourceKey key;
+    final Command command;
+    @Nullable CompletableFuture<KvAnswer> answer;
+    boolean sharesTransaction;
+
+    Write(SourceKey key, Put.Builder put) {
+      this.key = key;
+      this.command = Command.newBuilder().setPut(put).build();
+    }
+
+    boolean hasParts() {
+      return command.getPut().getEditsCount() > 0;
+    }
+
+    KvRequest alone() {
+      return hasParts() ? new KvRequest.Txn(List.of(command)) : new KvRequest.Write(command);
+    }
+
+    KvAnswer await() {
+      return Objects.requireNonNull(answer).join();
+    }
+  }
+
+  private final StoreConnection cluster;
+  private final boolean hasTransactions;
+  private final BiConsumer<SourceKey, KvAnswer> answers;
+  private final Queue<List<Write>> inFlight = new ArrayDeque<>();
+  private final Set<ByteString> unanswered = new HashSet<>();
+  private List<Write> batch = new ArrayList<>();
+  private long batchBytes;
+
+  WritePipeline(
+      StoreConnection cluster, boolean hasTransactions, BiConsumer<SourceKey, KvAnswer> answers) {
+    this.cluster = cluster;
+    this.hasTransactions = hasTransactions;
+    this.answers = answers;
+  }
+
+  void add(SourceKey key, Put.Builder put) {
+    Write write = new Write(key, put);
+    int bytes = write.command.getSerializedSize();
+    if (unanswered.contains(key.name())) {
+      flush();
+    } else if (batch.size() == BATCH_KEYS || batchBytes + bytes > BATCH_BYTES) {
+      sendBatch();
+    }
+    unanswered.add(key.name());
+    batch.add(write);
+    batchBytes += bytes;
+  }
+
+  void flush() {
+    sendBatch();
+    while (!inFlight.isEmpty()) {
+      await(inFlight.remove());
+    }
+  }
+
+  private void sendBatch() {
+    if (inFlight.size() == MAX_BATCHES_IN_FLIGHT) {
+      await(inFlight.remove());
+    }
+    boolean needsTransactions = hasTransactions && !cluster.combinesWrites();
+    List<Write> single = new ArrayList<>();
+    Map<Integer, List<Write>> byGroup = new HashMap<>();
+    for (Write write : batch) {
+      // A transaction cannot restore a revision.
+      write.sharesTransaction =
+          write.hasParts()
+              || (needsTransactions && write.key.revision() == 0 && !write.key.name().isEmpty());
+      (write.sharesTransaction
+              ? byGroup.computeIfAbsent(cluster.groupOf(write.key.name()), _ -> new ArrayList<>())
+              : single)
+          .add(write);
+    }
+    sendEach(single);
+    byGroup.values().forEach(this::sendTogether);
+    inFlight.add(batch);
+    batch = new ArrayList<>();
+    batchBytes = 0;
+  }
+
+  private void sendEach(List<Write> writes) {
+    Iterator<CompletableFuture<KvAnswer>> sent =
+        cluster.sendAll(writes.stream().map(Write::alone).toList()).iterator();
+    writes.forEach(write -> write.answer = sent.next());
+  }
+
+  private void sendTogether(List<Write> writes) {
+    // The first key's slot stores the results until its next transaction. With the lowest slot
+    // first, few slots hold any.
+    Write lowest =
+        Collections.min(writes, Comparator.comparingInt(write -> Slots.of(write.key.name())));
+    Collections.swap(writes, 0, writes.indexOf(lowest));
+    CompletableFuture<KvAnswer> answer =
+        cluster.send(new KvRequest.Txn(writes.stream().map(write -> write.command).toList()));
+    writes.forEach(write -> write.answer = answer);
+  }
+
+  private void await(List<Write> sent) {
+    sendEach(
+        sent.stream()
+            .filter(write ->
+                write.sharesTransaction
+                    && write.await().outcome() == KvAnswer.OutcomeCode.NOT_APPLIED)
+            .toList());
+    for (Write write : sent) {
+      unanswered.remove(write.key.name());
+      answers.accept(write.key, write.await());
+    }
+  }
+}

@@ -1,0 +1,168 @@
+package dev.flotilla.transfer.file;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.rdb.RdbFileReader;
+import dev.flotilla.text.TextFile;
+import dev.flotilla.transfer.TransferException;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
+
+/** The input of an import: a file or standard input, which may be compressed with gzip. */
+public final class InputFile implements Closeable {
+  private static final int MAX_CHECKED_BYTES = 16 << 20;
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  private interface Opener {
+    InputStream open() throws IOException;
+  }
+
+  private final Closeable input;
+  private final Opener fromStart;
+  private final boolean isRepeatable;
+  private final long size;
+  private @Nullable InputStream unread;
+  private long position;
+
+  private InputFile(Closeable input, Opener fromStart, boolean isRepeatable, long size) {
+    this.size = size;
+    this.input = input;
+    this.fromStart = fromStart;
+    this.isRepeatable = isRepeatable;
+  }
+
+  /**
+   * @param file null or - = standard input
+   * @param isChecked whether a file, and a stream of up to 16 MiB, is to be read twice
+   */
+  public static InputFile open(
+      @Nullable Path file, Supplier<InputStream> standardInput, boolean isChecked)
+      throws IOException {
+    boolean isStandardInput = file == null || file.equals(Path.of("-"));
+    InputStream in = file == null || isStandardInput ? standardInput.get() : openFile(file);
+    boolean isRegular = file != null && !isStandardInput && Files.isRegularFile(file);
+    long size = file != null && isRegular ? Files.size(file) : 0;
+    if (!isChecked) {
+      return new InputFile(in, () -> in, false, size);
+    }
+    if (file != null && isRegular) {
+      in.close();
+      // Where opening /dev/stdin shares the position with it, a channel can still rewind.
+      SeekableByteChannel channel = Files.newByteChannel(file);
+      long start = channel.position();
+      return new InputFile(
+          channel, () -> Channels.newInputStream(channel.position(start)), true, size);
+    }
+    byte[] start = in.readNBytes(MAX_CHECKED_BYTES);
+    return start.length < MAX_CHECKED_BYTES
+        ? new InputFile(in, () -> new ByteArrayInputStream(start), true, start.length)
+        : new InputFile(
+            in, () -> new SequenceInputStream(new ByteArrayInputStream(start), in), false, 0);
+  }
+
+  private static InputStream openFile(Path file) {
+    if (Files.isDirectory(file)) {
+      throw TransferException.failed(
+          file + " is a folder, not an export.", "For a backup, see flotilla restore.");
+    }
+    String name = file.toString();
+    if (name.matches("(rediss?|valkeys?|https?|s3):/.*") && !Files.exists(file)) {
+      throw TransferException.failed(
+          "Expected a file, found a URL.",
+          "A Redis is named with --redis, and an etcd with --etcd. For a backup, see flotilla restore.");
+    }
+    try {
+      return Files.newInputStream(file);
+    } catch (NoSuchFileException e) {
+      throw TransferException.failed("There is no file " + file + ".", "", e);
+    } catch (IOException e) {
+      throw TransferException.failed(file + " cannot be read: " + TextFile.why(e) + ".", "", e);
+    }
+  }
+
+  /** Whether {@link #content} may be called again. */
+  public boolean isRepeatable() {
+    return isRepeatable;
+  }
+
+  public boolean isRdb() {
+    InputStream in = content();
+    unread = in;
+    try {
+      return RdbFileReader.isRdb(peek(in, RdbFileReader.HEADER_BYTES));
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  /** Returns the share of the file that the latest {@link #content} has read; 0 for a long pipe. */
+  public double fractionRead() {
+    return size == 0 ? 0 : (double) position / size;
+  }
+
+  /** Returns the decompressed content from its start. */
+  public InputStream content() {
+    InputStream begun = unread;
+    unread = null;
+    try {
+      return begun == null ? unpacked(fromStart.open()) : begun;
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private InputStream unpacked(InputStream raw) throws IOException {
+    position = 0;
+    InputStream in = new BufferedInputStream(counted(raw));
+    return peek(in, 2).equals(ByteString.fromHex("1f8b"))
+        ? new BufferedInputStream(new GZIPInputStream(in, BUFFER_BYTES))
+        : in;
+  }
+
+  private InputStream counted(InputStream raw) {
+    return new FilterInputStream(raw) {
+      @Override
+      public int read(byte[] into, int from, int wanted) throws IOException {
+        int count = raw.read(into, from, wanted);
+        position += Math.max(0, count);
+        return count;
+      }
+
+      @Override
+      public int available() {
+        return 0; // a named pipe's stream fails when it is asked
+      }
+    };
+  }
+
+  private static ByteString peek(InputStream in, int bytes) throws IOException {
+    in.mark(bytes);
+    byte[] start = in.readNBytes(bytes);
+    in.reset();
+    return ByteString.copyFrom(start);
+  }
+
+  private static TransferException unreadable(IOException e) {
+    String why = e instanceof EOFException ? "it is cut off" : e.getMessage();
+    return TransferException.failed(
+        "The input cannot be read: " + why + ".", "Nothing was written.", e);
+  }
+
+  @Override
+  public void close() throws IOException {
+    input.close();
+  }
+}

@@ -1,0 +1,49 @@
+package dev.flotilla.transfer.file;
+
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.text.TextFile;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/** Opens temporary files for collections that do not fit in memory. */
+public record ScratchFiles(Path folder) implements Supplier<SeekableByteChannel> {
+  /** Uses {@code TMPDIR}, which Java itself ignores. */
+  public static ScratchFiles ofSystem() {
+    String folder = System.getenv().getOrDefault("TMPDIR", "");
+    return new ScratchFiles(
+        Path.of(folder.isEmpty() ? System.getProperty("java.io.tmpdir") : folder));
+  }
+
+  /** Only its owner can read the file. It is unlinked at once, so a kill leaves nothing behind. */
+  @Override
+  public SeekableByteChannel get() {
+    try {
+      return Files.newByteChannel(
+          Files.createTempFile(folder, "flotilla-value", null),
+          StandardOpenOption.READ,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.DELETE_ON_CLOSE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public TransferException failure(SourceKey key, UncheckedIOException e) {
+    return TransferException.failed(
+        "The key %s needs a temporary file, which cannot be written: %s: %s."
+            .formatted(
+                Refusals.printable(key.name()),
+                folder,
+                TextFile.why(Objects.requireNonNull(e.getCause()))),
+        "The copy is incomplete. Set TMPDIR to a folder with room for the largest collection.",
+        e);
+  }
+}

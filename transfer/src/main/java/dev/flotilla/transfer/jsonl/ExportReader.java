@@ -1,0 +1,128 @@
+package dev.flotilla.transfer.jsonl;
+
+import dev.flotilla.text.OneLine;
+import dev.flotilla.text.TextLines;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackReader;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.json.JsonReadFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Reads the JSON values of an export one by one, and finds out whether they are all of it. */
+final class ExportReader {
+  /** The largest value, with every byte escaped. */
+  private static final int MAX_LINE_BYTES = 25 << 20;
+
+  private final ExportMarks marks = new ExportMarks();
+  private final JsonParser parser;
+  private final boolean saysNoKeys;
+  private boolean isEmpty = true;
+  private int line = 1;
+
+  /** The input cannot be read any further. The message is a sentence without its full stop. */
+  static final class UnreadableException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    UnreadableException(String message, @Nullable Exception cause) {
+      super(OneLine.printable(message), cause);
+    }
+  }
+
+  ExportReader(InputStream in) throws UnreadableException {
+    try {
+      String noKeys = ExportMarks.OLD_NO_KEYS + "\n";
+      char[] start = new char[noKeys.length()];
+      PushbackReader text =
+          new PushbackReader(new TextLines(in, MAX_LINE_BYTES).reader(), start.length);
+      int count = Math.max(0, text.read(start));
+      saysNoKeys = new String(start, 0, count).equals(noKeys);
+      text.unread(start, 0, count);
+      parser =
+          JsonMapper.shared()
+              .reader()
+              .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+              .with(JsonReadFeature.ALLOW_YAML_COMMENTS) // from # to the end of the line
+              .createParser(text);
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  /** The line on which the last value begins. */
+  int line() {
+    return line;
+  }
+
+  /** Empty at the end of the input. */
+  Optional<JsonNode> next() throws UnreadableException {
+    boolean isInValue = false;
+    try {
+      JsonToken first = parser.nextToken();
+      if (first == null) {
+        return Optional.empty();
+      }
+      isEmpty = false;
+      isInValue = true;
+      line = parser.currentTokenLocation().getLineNr();
+      if (first == JsonToken.START_ARRAY) {
+        throw new UnreadableException(
+            "Line %d begins a JSON array; expected one object per line, as jq -c '.[]' prints them"
+                .formatted(line),
+            null);
+      }
+      JsonNode value = parser.readValueAsTree();
+      marks.count(value);
+      return Optional.of(value);
+    } catch (JacksonException e) {
+      if (e.getCause() instanceof IOException io) {
+        throw unreadable(io);
+      }
+      TokenStreamLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
+      throw new UnreadableException(
+          "Line %d is not JSON, or was cut off: %s (line %d, column %d)"
+              .formatted(
+                  isInValue ? line : at.getLineNr(),
+                  OneLine.jsonProblem(e.getOriginalMessage()),
+                  at.getLineNr(),
+                  at.getColumnNr()),
+          e);
+    }
+  }
+
+  private static UnreadableException unreadable(IOException e) {
+    return new UnreadableException("The input cannot be read: " + e.getMessage(), e);
+  }
+
+  /** Why what has been read is not a whole export; empty if it is, or if it cannot be known. */
+  Optional<String> whyIncomplete() {
+    return isEmpty && !saysNoKeys
+        ? Optional.of("it is empty, as the output of a failed export is")
+        : marks.problem();
+  }
+
+  /** Reads a whole input, only to find out {@link #whyIncomplete}. */
+  static Optional<String> whyIncomplete(InputStream in, LongConsumer linesRead) {
+    try {
+      ExportReader reader = new ExportReader(in);
+      try {
+        while (reader.next().isPresent()) {
+          linesRead.accept(reader.line());
+        }
+        return reader.whyIncomplete();
+      } catch (UnreadableException e) {
+        return Optional.ofNullable(e.getMessage()).filter(_ -> reader.marks.sawMarks());
+      }
+    } catch (UnreadableException e) {
+      return Optional.empty(); // the import itself reports it
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.flotilla.transfer.jsonl;
+
+import java.util.List;
+import java.util.OptionalLong;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * One line of {@code flotilla export}. Field names match the REST API: {@code key} and {@code
+ * value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code revision}, and {@code
+ * expires_at_millis} for a key that expires. {@link ExportMarks} adds two more.
+ *
+ * <p>The lines of {@code flotilla scan} and {@code get} with {@code -o json} are read too. They
+ * spell their fields in camel case.
+ *
+ * @param revision 0 = none
+ * @param expiresAtMillis empty = never
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expiresAtMillis) {
+  private static final List<String> FIELDS =
+      List.of(
+          "key",
+          "key_base64",
+          "value",
+          "value_base64",
+          "revision",
+          "expires_at_millis",
+          "ttl",
+          "size",
+          "type",
+          "group",
+          ExportMarks.MARK,
+          ExportMarks.TOTAL);
+
+  void writeFields(JsonGenerator line) {
+    LineFields.write(line, "key", key);
+    LineFields.write(line, "value", value);
+    line.writeNumberProperty("revision", revision);
+    expiresAtMillis.ifPresent(time -> line.writeNumberProperty("expires_at_millis", time));
+  }
+
+  /**
+   * @param nowMillis from when a {@code ttl} counts
+   * @throws IllegalArgumentException when the JSON is not an exported key
+   */
+  static ExportedKey parse(JsonNode json, long nowMillis) {
+    ObjectNode line = LineFields.known(json, FIELDS);
+    byte[] key = LineFields.bytes(line, "key");
+    if (line.has("size") && !line.has("value") && !line.has("value_base64")) {
+      throw new IllegalArgumentException(
+          "it has no value; a scan lists values only with --values, and only up to 64 KiB");
+    }
+    return new ExportedKey(
+        key,
+        LineFields.bytes(line, "value"),
+        LineFields.number(line, "revision").orElse(0),
+        LineFields.expiry(line, nowMillis));
+  }
+}

@@ -1,0 +1,119 @@
+package dev.flotilla.transfer.jsonl;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * A line of {@code flotilla export} with elements of a Redis collection. Its other fields are those
+ * of an {@link ExportedKey}.
+ *
+ * @param offset the number of elements in the key's earlier lines
+ * @param more whether the key has another line
+ * @param header on its last line
+ */
+record ExportedPiece(
+    ByteString key,
+    KeyType type,
+    long offset,
+    boolean more,
+    List<Element> elements,
+    @Nullable CollectionHeader header,
+    long revision,
+    OptionalLong expiresAtMillis) {
+  static final String MORE = "more";
+
+  private static final List<String> FIELDS =
+      Stream.concat(
+              Stream.of(
+                  "key",
+                  "key_base64",
+                  "type",
+                  "offset",
+                  MORE,
+                  "elements",
+                  "revision",
+                  "expires_at_millis",
+                  "ttl",
+                  ExportMarks.MARK,
+                  ExportMarks.TOTAL),
+              HeaderJson.FIELDS.stream())
+          .toList();
+
+  /** Whether a line is meant as one, and not as a string. */
+  static boolean isPiece(JsonNode line) {
+    return line.has("elements")
+        || (line.has("type") && !line.path("type").asString("").equalsIgnoreCase("string"));
+  }
+
+  ObjectNode toJson() {
+    ObjectNode line = JsonMapper.shared().createObjectNode();
+    LineFields.put(line, "key", key.toByteArray());
+    line.put("type", type.redisName());
+    if (more || offset > 0) {
+      // With zeros in front, so that sorting an export's lines keeps these in their order.
+      line.put("offset", String.format(Locale.ROOT, "%012d", offset));
+    }
+    if (more) {
+      line.put(MORE, true);
+    }
+    ElementJson.addAll(line.putArray("elements"), elements);
+    HeaderJson.put(line, header);
+    line.put("revision", revision);
+    expiresAtMillis.ifPresent(time -> line.put("expires_at_millis", time));
+    return line;
+  }
+
+  /**
+   * @param nowMillis from when a {@code ttl} counts
+   * @throws IllegalArgumentException when the JSON is not such a line
+   */
+  static ExportedPiece parse(JsonNode json, long nowMillis) {
+    KeyType type = type(json.path("type"));
+    if (!json.has("elements")) {
+      throw new IllegalArgumentException(
+          "a %s needs elements; flotilla export prints them, a scan does not"
+              .formatted(type.redisName()));
+    }
+    ObjectNode line = LineFields.known(json, FIELDS);
+    List<Element> elements = ElementJson.parse(type.elements(), "elements", line.path("elements"));
+    if (elements.isEmpty() && !type.hasHeader()) {
+      throw new IllegalArgumentException("a " + type.redisName() + " needs at least one element");
+    }
+    if (line.has(MORE) && !line.path(MORE).isBoolean()) {
+      throw new IllegalArgumentException(MORE + " is not true or false");
+    }
+    return new ExportedPiece(
+        ByteString.copyFrom(LineFields.bytes(line, "key")),
+        type,
+        LineFields.number(line, "offset").orElse(0),
+        line.path(MORE).asBoolean(false),
+        elements,
+        HeaderJson.parse(type, line),
+        LineFields.number(line, "revision").orElse(0),
+        LineFields.expiry(line, nowMillis));
+  }
+
+  private static KeyType type(JsonNode name) {
+    List<String> names = new ArrayList<>();
+    for (KeyType type : KeyType.collections()) {
+      if (type.redisName().equalsIgnoreCase(name.asString(""))) {
+        return type;
+      }
+      names.add(type.redisName());
+    }
+    String last = names.removeLast();
+    throw new IllegalArgumentException(
+        "the type of elements must be " + String.join(", ", names) + " or " + last);
+  }
+}

@@ -1,0 +1,212 @@
+package dev.flotilla.transfer.jsonl;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.DamagedInputException;
+import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.file.InputFile;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** Reads the keys of JSON lines, and skips those that have expired. */
+public final class JsonSource implements KeySource {
+  /** A time in 1973. Seconds since 1970 stay below it until the year 5138. */
+  private static final long LEAST_LIKELY_MILLIS = 100_000_000_000L;
+
+  private static final String PARTIAL_ADVICE =
+      " Export again, or accept a part of an export with --partial.";
+
+  private final InputFile input;
+  private final ExportReader reader;
+  private final boolean mayBePartial;
+  private final LongSupplier clockMillis;
+  private final CopyReport report;
+  private final BiConsumer<Integer, String> lineWarnings;
+
+  /** The latest line of a collection, while further lines must follow. */
+  private @Nullable ExportedPiece unfinished;
+
+  private int firstLine;
+
+  public JsonSource(
+      InputFile input,
+      boolean mayBePartial,
+      LongSupplier clockMillis,
+      CopyReport report,
+      BiConsumer<Integer, String> lineWarnings) {
+    this.input = input;
+    this.mayBePartial = mayBePartial;
+    this.clockMillis = clockMillis;
+    this.report = report;
+    this.lineWarnings = lineWarnings;
+    try {
+      this.reader = new ExportReader(input.content());
+    } catch (ExportReader.UnreadableException e) {
+      throw TransferException.failed(e.getMessage() + ".", "Nothing was written.", e);
+    }
+  }
+
+  /** Refuses an incomplete export before anything is written, if the input can be read twice. */
+  public static void check(InputFile input, CopyProgress progress) {
+    Optional<String> problem =
+        input.isRepeatable()
+            ? ExportReader.whyIncomplete(
+                input.content(), lines -> progress.update(lines, input.fractionRead()))
+            : Optional.empty();
+    if (problem.isPresent()) {
+      throw TransferException.failed(
+          incomplete(problem.get()), "Nothing was written." + PARTIAL_ADVICE);
+    }
+  }
+
+  private static String incomplete(String problem) {
+    return "The export is incomplete: " + problem + ".";
+  }
+
+  @Override
+  public double fractionRead() {
+    return input.fractionRead();
+  }
+
+  @Override
+  public @Nullable SourceKey next() {
+    while (true) {
+      readFurtherLines(null, _ -> {});
+      JsonNode line = nextLine();
+      if (line == null) {
+        return null;
+      }
+      firstLine = reader.line();
+      long now = clockMillis.getAsLong();
+      SourceKey key =
+          parse(() -> ExportedPiece.isPiece(line) ? collection(line, now) : string(line, now));
+      if (key.expiresAtMillis() == 0 || key.expiresAtMillis() > now) {
+        return key;
+      }
+      report.countExpired();
+    }
+  }
+
+  private SourceKey string(JsonNode line, long now) {
+    ExportedKey key = ExportedKey.parse(line, now);
+    return new SourceKey(
+        ByteString.copyFrom(key.key()),
+        KeyType.STRING,
+        expiry(key.expiresAtMillis()),
+        key.revision(),
+        firstLine,
+        SourceKey.Value.ofString(UnsafeByteOperations.unsafeWrap(key.value())));
+  }
+
+  private SourceKey collection(JsonNode line, long now) {
+    ExportedPiece first = ExportedPiece.parse(line, now);
+    if (first.offset() != 0) {
+      throw new IllegalArgumentException(
+          "it has the offset %d, and the lines of its key with the elements before are missing"
+              .formatted(first.offset()));
+    }
+    unfinished = first.more() ? first : null;
+    return new SourceKey(
+        first.key(),
+        first.type(),
+        expiry(first.expiresAtMillis()),
+        first.revision(),
+        firstLine,
+        elements -> {
+          first.elements().forEach(elements);
+          return readFurtherLines(first.header(), elements);
+        });
+  }
+
+  /** Returns the header of the collection's last line. */
+  private @Nullable CollectionHeader readFurtherLines(
+      @Nullable CollectionHeader firstHeader, Consumer<Element> elements) {
+    CollectionHeader header = firstHeader;
+    for (ExportedPiece previous = unfinished; previous != null; previous = unfinished) {
+      unfinished = null;
+      JsonNode line = nextLine();
+      if (line == null) {
+        break;
+      }
+      ExportedPiece piece =
+          ExportedPiece.isPiece(line) ? parse(() -> ExportedPiece.parse(line, 0)) : null;
+      long offset = previous.offset() + previous.elements().size();
+      if (piece == null
+          || !piece.key().equals(previous.key())
+          || piece.type() != previous.type()
+          || piece.offset() != offset) {
+        throw damaged(
+            "Line %d does not continue the %s of line %d at the offset %d"
+                .formatted(reader.line(), previous.type().redisName(), firstLine, offset),
+            null);
+      }
+      unfinished = piece.more() ? piece : null;
+      piece.elements().forEach(elements);
+      header = piece.header();
+    }
+    return header;
+  }
+
+  private long expiry(OptionalLong given) {
+    if (given.orElse(Long.MAX_VALUE) < LEAST_LIKELY_MILLIS) {
+      lineWarnings.accept(
+          firstLine,
+          "The key has expired, because expires_at_millis counts milliseconds since 1970."
+              + " Multiply seconds by 1000, or leave it out for a key that does not expire.");
+    }
+    return given.isPresent() ? Math.max(1, given.getAsLong()) : 0;
+  }
+
+  private @Nullable JsonNode nextLine() {
+    try {
+      for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
+        if (!ExportMarks.isEmptyExport(next.get())) {
+          return next.get();
+        }
+      }
+    } catch (ExportReader.UnreadableException e) {
+      throw damaged(String.valueOf(e.getMessage()), e);
+    }
+    Optional<String> problem = reader.whyIncomplete();
+    if (problem.isPresent() && !mayBePartial) {
+      throw new DamagedInputException(
+          incomplete(problem.get()),
+          () -> "Its %,d keys are written.".formatted(report.written()) + PARTIAL_ADVICE,
+          null);
+    }
+    return null;
+  }
+
+  private <T> T parse(Supplier<T> parser) {
+    try {
+      return parser.get();
+    } catch (IllegalArgumentException e) {
+      throw damaged(
+          "Line %d is not an exported key: %s".formatted(reader.line(), e.getMessage()), e);
+    }
+  }
+
+  private DamagedInputException damaged(String problem, @Nullable Exception cause) {
+    return new DamagedInputException(
+        problem + ".",
+        () ->
+            (report.written() + report.kept() == 0
+                    ? "Nothing was written."
+                    : "All whole keys before are written.")
+                + " Fix the input and run the command again.",
+        cause);
+  }
+}

@@ -1,0 +1,94 @@
+package dev.flotilla.transfer.jsonl;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.file.ExportOutput;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prints keys as JSON lines. Printed lines cannot be taken back, so the source must not abandon a
+ * value of more than one line.
+ */
+public final class JsonTarget implements KeyTarget {
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  private final ExportMarks.Writer out;
+  private final CopyReport report;
+
+  // The elements of the current line, their size, and the number of the key's earlier elements.
+  private final List<Element> piece = new ArrayList<>();
+  private long pieceBytes;
+  private long offset;
+
+  public JsonTarget(PrintStream out, CopyReport report) {
+    this.out =
+        new ExportMarks.Writer(
+            new BufferedOutputStream(new ExportOutput(out, report), BUFFER_BYTES));
+    this.report = report;
+  }
+
+  @Override
+  public void write(SourceKey key) {
+    piece.clear();
+    pieceBytes = 0;
+    offset = 0;
+    CollectionHeader header = key.value().read(element -> add(key, element));
+    printLine(key, false, header);
+    report.countWritten();
+  }
+
+  private void add(SourceKey key, Element element) {
+    if (piece.size() == Element.MAX_IN_PIECE
+        || (!piece.isEmpty() && pieceBytes + element.bytes() > Element.MAX_PIECE_BYTES)) {
+      printLine(key, true, null);
+    }
+    piece.add(element);
+    pieceBytes += element.bytes();
+  }
+
+  private void printLine(SourceKey key, boolean more, @Nullable CollectionHeader header) {
+    OptionalLong expiry =
+        key.expiresAtMillis() == 0 ? OptionalLong.empty() : OptionalLong.of(key.expiresAtMillis());
+    try {
+      if (key.type() == KeyType.STRING) {
+        byte[] value = ((Element.Value) piece.getFirst()).value().toByteArray();
+        out.add(new ExportedKey(key.name().toByteArray(), value, key.revision(), expiry));
+      } else {
+        out.add(
+            new ExportedPiece(
+                key.name(), key.type(), offset, more, piece, header, key.revision(), expiry));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    offset += piece.size();
+    piece.clear();
+    pieceBytes = 0;
+  }
+
+  @Override
+  public void writeLibrary(ByteString code) {
+    report.omit("a library of functions", "JSON lines hold libraries only as a cluster's key");
+  }
+
+  @Override
+  public void finish() {
+    try {
+      out.finish();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

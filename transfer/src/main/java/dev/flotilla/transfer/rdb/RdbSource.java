@@ -1,0 +1,213 @@
+package dev.flotilla.transfer.rdb;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.ValueLimits;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.rdb.RdbException;
+import dev.flotilla.redis.rdb.RdbFileReader;
+import dev.flotilla.redis.rdb.RdbLimits;
+import dev.flotilla.redis.rdb.RdbValue;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.DamagedInputException;
+import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.SourceItem;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.file.InputFile;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the keys and functions of an RDB file. It skips expired keys, and names what cannot come.
+ */
+public final class RdbSource implements KeySource {
+  /** No cluster takes larger values. A consumer group may have a third of the heap. */
+  static final RdbLimits LIMITS =
+      new RdbLimits(ValueLimits.MAX_BYTES, Runtime.getRuntime().maxMemory() / 3);
+
+  private static final int MAX_NAMED_MODULES = 100;
+
+  private final InputFile input;
+  private final boolean mayBePartial;
+  private final LongSupplier clockMillis;
+  private final CopyReport report;
+  private final Set<String> modules = new HashSet<>();
+  private @Nullable RdbFileReader file;
+
+  /** The key whose value comes next in the file. */
+  private RdbFileReader.@Nullable Key unread;
+
+  /**
+   * @param mayBePartial whether the base of an append-only folder is accepted
+   */
+  public RdbSource(
+      InputFile input, boolean mayBePartial, LongSupplier clockMillis, CopyReport report) {
+    this.input = input;
+    this.mayBePartial = mayBePartial;
+    this.clockMillis = clockMillis;
+    this.report = report;
+  }
+
+  /** Refuses a damaged file before anything is written, if the input can be read twice. */
+  public static void check(InputFile input, CopyProgress progress) {
+    if (!input.isRepeatable()) {
+      return;
+    }
+    RdbSource source = new RdbSource(input, false, () -> 0, new CopyReport("", _ -> {}));
+    try {
+      for (long keys = 1; source.next() != null; keys++) {
+        progress.update(keys, input.fractionRead());
+      }
+    } catch (DamagedInputException e) {
+      throw TransferException.failed(
+          String.valueOf(e.getMessage()),
+          "Nothing was written. With --partial, the keys before that place are written.",
+          e);
+    }
+  }
+
+  @Override
+  public double fractionRead() {
+    return input.fractionRead();
+  }
+
+  @Override
+  public @Nullable SourceItem next() {
+    try {
+      if (file == null) {
+        file = new RdbFileReader(input.content(), LIMITS, clockMillis.getAsLong());
+      }
+      return next(file);
+    } catch (RdbException e) {
+      throw damaged(e);
+    }
+  }
+
+  private @Nullable SourceItem next(RdbFileReader reader) {
+    while (true) {
+      if (unread != null) {
+        reader.value(_ -> {});
+        unread = null;
+      }
+      RdbFileReader.Content content = reader.next();
+      if (!mayBePartial && reader.traits().contains(RdbFileReader.Trait.AOF_BASE)) {
+        throw TransferException.failed(
+            "The file is the base of an append-only folder, so it lacks all later writes.",
+            "Run BGSAVE, and import the file that it saves. --partial accepts the old state.");
+      }
+      switch (content) {
+        case null -> {
+          reportTraits(reader);
+          return null;
+        }
+        case RdbFileReader.Library(ByteString code) -> {
+          return new SourceItem.Library(code);
+        }
+        case RdbFileReader.ModuleData(String type) -> reportModule(type);
+        case RdbFileReader.Key key -> {
+          unread = key;
+          if (accepts(key)) {
+            return new SourceKey(
+                RedisKeys.of((int) key.database(), key.name()),
+                key.type(),
+                key.expiresAtMillis().orElse(0),
+                0,
+                0,
+                elements -> readValue(reader, key, elements));
+          }
+        }
+      }
+    }
+  }
+
+  private boolean accepts(RdbFileReader.Key key) {
+    if (key.expiresAtMillis().isPresent()
+        && key.expiresAtMillis().getAsLong() <= clockMillis.getAsLong()) {
+      report.countExpired();
+      return false;
+    }
+    if (key.database() >= CommandContext.DATABASES) {
+      report.omit(
+          describe(key), "this cluster has the databases 0 to " + (CommandContext.DATABASES - 1));
+      return false;
+    }
+    int most = RedisKeys.MAX_KEY_BYTES - RedisKeys.prefix((int) key.database()).size();
+    if (key.name().size() > most) {
+      report.omit(describe(key), "its name has more than %,d bytes".formatted(most));
+      return false;
+    }
+    return true;
+  }
+
+  private @Nullable CollectionHeader readValue(
+      RdbFileReader reader, RdbFileReader.Key key, Consumer<Element> elements) {
+    RdbValue value;
+    try {
+      value = reader.value(elements);
+    } catch (RdbException e) {
+      throw damaged(e);
+    }
+    unread = null;
+    String problem = value.problem();
+    if (problem != null) {
+      report.omit(describe(key), problem);
+      throw new AbandonedValueException();
+    }
+    if (value.isEmpty()) {
+      report.countExpired(); // all fields of a hash have expired
+      throw new AbandonedValueException();
+    }
+    if (value.hasExpiringFields()) {
+      report.omit(describe(key), "its fields are imported, but here none of them expires");
+    }
+    return value.header();
+  }
+
+  private void reportModule(String type) {
+    if (modules.size() < MAX_NAMED_MODULES && modules.add(type)) {
+      report.note(
+          "warning: what the module of the type %s keeps beside keys, such as search indexes, is not imported"
+              .formatted(type));
+    }
+  }
+
+  private void reportTraits(RdbFileReader reader) {
+    if (reader.lacksChecksum()) {
+      report.note("warning: the file was saved without a checksum, so damage may not show");
+    }
+    for (RdbFileReader.Trait trait : reader.traits()) {
+      switch (trait) {
+        case AOF_BASE, AOF_PREAMBLE ->
+            report.note(
+                "warning: the file is the start of an append-only file, without any later writes");
+        case CLUSTER_SHARD ->
+            report.note("note: the file is from a Redis Cluster, so each master's file is needed");
+        case KEY_METADATA ->
+            report.note("warning: the metadata that modules have attached to keys is not imported");
+        case MEMBER_EXPIRY ->
+            report.omit("the expiry times of single members", "here these members do not expire");
+        case SEARCH_INDEX -> report.note("warning: search indexes are not imported");
+      }
+    }
+  }
+
+  private DamagedInputException damaged(RdbException e) {
+    String key = unread == null ? "" : ", in the key " + describe(unread);
+    return new DamagedInputException(
+        "The RDB file cannot be imported: %s%s.".formatted(e.getMessage(), key),
+        () -> "%,d keys were written. No checksum has confirmed them.".formatted(report.written()),
+        e);
+  }
+
+  private static String describe(RdbFileReader.Key key) {
+    return SourceKey.describe(key.database(), key.name());
+  }
+}

@@ -1,0 +1,96 @@
+package dev.flotilla.transfer.rdb;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.rdb.RdbFileWriter;
+import dev.flotilla.redis.rdb.RdbValueWriter;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.file.ExportOutput;
+import dev.flotilla.transfer.file.ScratchFiles;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+
+/**
+ * Writes the keys of Redis's databases as an RDB file. The format counts a collection's elements
+ * first, so each is read to its end before it is written, a large one into a temporary file.
+ */
+public final class RdbTarget implements KeyTarget {
+  private static final int MAX_NAMED_OTHERS = 1_000;
+
+  private final RdbFileWriter file;
+  private final ScratchFiles scratch;
+  private final CopyReport report;
+  private long others;
+
+  public RdbTarget(PrintStream out, ScratchFiles scratch, CopyReport report) {
+    this.file = new RdbFileWriter(new ExportOutput(out, report));
+    this.scratch = scratch;
+    this.report = report;
+  }
+
+  @Override
+  public void write(SourceKey key) {
+    int database = RedisKeys.databaseOf(key.name());
+    if (database < 0) {
+      leaveOut(key);
+      return;
+    }
+    try (RdbValueWriter value =
+        new RdbValueWriter(
+            key.type(), RdbSource.LIMITS, key.type() == KeyType.STRING ? null : scratch)) {
+      CollectionHeader header = key.value().read(value::add);
+      String problem = value.problem();
+      if (problem != null) {
+        report.omit(shown(key), problem);
+        return;
+      }
+      file.key(
+          database,
+          key.name().substring(RedisKeys.prefix(database).size()),
+          key.expiresAtMillis(),
+          value,
+          header);
+      report.countWritten();
+      if (value.hasDisputedSize()) {
+        report.note(
+            "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
+                .formatted(shown(key)));
+      }
+    } catch (UncheckedIOException e) {
+      throw scratch.failure(key, e);
+    }
+  }
+
+  private void leaveOut(SourceKey key) {
+    boolean isInternal =
+        key.name().startsWith(RedisKeys.ROOT) && !RedisKeys.ALL_DATABASES.contains(key.name());
+    if (!isInternal && ++others <= MAX_NAMED_OTHERS) {
+      report.note("left out: " + shown(key));
+    }
+  }
+
+  private static String shown(SourceKey key) {
+    return OneLine.ofBytes(key.name().toByteArray());
+  }
+
+  @Override
+  public void writeLibrary(ByteString code) {
+    file.library(code);
+    report.countLibrary();
+  }
+
+  @Override
+  public void finish() {
+    file.finish();
+    if (others > 0) {
+      report.note(
+          "warning: %,d keys are left out, because they are not below redis/0/ to redis/15/. Export them as JSON lines."
+              .formatted(others));
+    }
+  }
+}
