@@ -115,6 +115,12 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   @Override
+  public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+      KeyInterval prefix, CallOptions options) {
+    return service.beginDeletion(prefix, options);
+  }
+
+  @Override
   public OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener) {
     RemoteWatch watch = service.watch(range, from, listener);
     return new OpenWatch(watch::resume, watch::close);

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -289,7 +290,8 @@ final class ClientRuntime implements AutoCloseable {
           Outcome.Reason.INVALID, "a delete by prefix is many writes, so it takes no identity");
     }
     RangeDelete deletes = new RangeDelete(path.keys(), path, System::nanoTime, timer);
-    Progress progress = Progress.start(keys);
+    Progress start = Progress.start(keys);
+    Progress progress = beginDeletion(keys, options).map(start::failed).orElse(start);
     while (!progress.isOver()) {
       Progress before = progress;
       progress =
@@ -307,6 +309,16 @@ final class ClientRuntime implements AutoCloseable {
       throw KeyspaceCalls.unanswered(progress.failure());
     }
     return progress.deleted();
+  }
+
+  private Optional<KvAnswer.Failed> beginDeletion(KeyInterval keys, CallOptions options) {
+    checkMayBlock();
+    CompletableFuture<Optional<KvAnswer.Failed>> refusal = path.beginDeletion(keys, options);
+    return await(
+        untilClosed(false, refusal, closing -> refusal.complete(Optional.of(closing))),
+        options,
+        message ->
+            Optional.of(KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, false, message)));
   }
 
   /** See {@link FlotillaClient#transact}. */

@@ -9,6 +9,7 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.client.routing.scan.PagedScan;
 import dev.flotilla.range.KeyInterval;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -36,6 +37,10 @@ interface ClusterPath extends PagedScan, AutoCloseable {
     return new Outcome.NotApplied<>(
         Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
   }
+
+  /** Has a delete by prefix authorised and audited. Completes with the refusal, if there is one. */
+  CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+      KeyInterval prefix, CallOptions options);
 
   OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener);
 

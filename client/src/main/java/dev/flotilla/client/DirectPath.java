@@ -1,5 +1,6 @@
 package dev.flotilla.client;
 
+import dev.flotilla.client.connection.DeletionReporter;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.coordinator.Coordinator;
@@ -28,6 +29,7 @@ import dev.flotilla.client.routing.request.ValueReader;
 import dev.flotilla.client.routing.scan.EpochRound;
 import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.tls.Credentials;
 import java.util.List;
@@ -49,6 +51,7 @@ final class DirectPath implements ClusterPath {
   private final MergingScan walk;
   private final ValueReader values;
   private final KeyWatches watches;
+  private final DeletionReporter deletions;
   private final Optional<MetaFollower> follower;
 
   private DirectPath(
@@ -72,6 +75,7 @@ final class DirectPath implements ClusterPath {
     this.values = new ValueReader(router, System::nanoTime);
     this.watches =
         new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
+    this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
     Rediscovery.attach(
         router, () -> discoverAgain(sources.get(), environment), environment.timer());
     router.warmUp();
@@ -152,6 +156,16 @@ final class DirectPath implements ClusterPath {
   }
 
   @Override
+  public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+      KeyInterval prefix, CallOptions options) {
+    long atMillis = MassDeletions.restorePoint(System.currentTimeMillis());
+    return deletions
+        .report(MassDeletions.ofPrefix(prefix).setAtMillis(atMillis).build())
+        .completeOnTimeout(null, options.timeoutNanos(), TimeUnit.NANOSECONDS)
+        .thenApply(reported -> Optional.empty());
+  }
+
+  @Override
   public OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener) {
     KeyWatch watch = watches.watch(range, Optional.of(from), listener);
     watch.start();
@@ -164,6 +178,7 @@ final class DirectPath implements ClusterPath {
     // A program that exits after its transaction should not leave locks behind.
     router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     follower.ifPresent(MetaFollower::close);
+    deletions.close();
     connections.close();
   }
 }

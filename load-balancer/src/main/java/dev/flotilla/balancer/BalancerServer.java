@@ -27,6 +27,7 @@ import dev.flotilla.balancer.view.TrafficMeter;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.balancer.web.BalancerWeb;
 import dev.flotilla.balancer.web.WebServices;
+import dev.flotilla.client.connection.DeletionReporter;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
@@ -175,20 +176,14 @@ public final class BalancerServer implements AutoCloseable {
     // The first request then finds known leaders and open streams.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
-    List<String> seeds =
-        cluster.groups().stream()
-            .flatMap(group -> group.members().stream())
-            .map(GroupView.Member::address)
-            .distinct()
-            .toList();
+    List<String> seeds = cluster.memberAddresses();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);
     GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
     closers.push(heartbeats::close);
     new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT).start();
-    AuditTrail audit = new AuditTrail(options.audit(), options.auditSink(), registry);
-    closers.push(audit::close);
+    AuditTrail audit = audit(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
     ClusterLoad load = load(router, meta, network, closers);
     LoadMetrics.register(load, router::layout, registry.getPrometheusRegistry());
@@ -340,6 +335,26 @@ public final class BalancerServer implements AutoCloseable {
         new ClusterLoad(router, meta.orElse(null), boards, environment, InstantSource.system());
     closers.push(load::close);
     return load;
+  }
+
+  private static AuditTrail audit(
+      BalancerOptions options,
+      Router router,
+      Network network,
+      PrometheusMeterRegistry registry,
+      Deque<Runnable> closers) {
+    DeletionReporter nodes = new DeletionReporter(network, () -> router.layout().memberAddresses());
+    closers.push(nodes::close);
+    AuditTrail audit =
+        new AuditTrail(
+            options.audit(),
+            options.auditSink(),
+            deletion -> {
+              var _ = nodes.report(deletion);
+            },
+            registry);
+    closers.push(audit::close);
+    return audit;
   }
 
   private static AccessSource access(

@@ -1,7 +1,9 @@
 package dev.flotilla.raft;
 
 import dev.flotilla.proto.admin.v1.EventKind;
+import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.NodeEvent;
+import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.raft.env.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,6 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeEvents {
   static final int KEPT = 256;
+
+  /**
+   * The limit for deletions of databases, and that for prefixes, so neither evicts other events.
+   */
+  static final int KEPT_DELETIONS = 24;
+
   private static final long NUMBERS_PER_MILLI = 1_000;
 
   private final Clock clock;
@@ -34,12 +42,39 @@ public final class NodeEvents {
 
   public synchronized void add(NodeEvent.Builder event) {
     NodeEvent numbered = event.setNumber(++number).setAtMillis(clock.wallMillis()).build();
+    append(numbered, numbered);
+  }
+
+  /** Adds a mass deletion with the time of its start. Only the listener learns the keys. */
+  public synchronized void addDeletion(MassDeletion deletion) {
+    NodeEvent event =
+        NodeEvent.newBuilder()
+            .setNumber(++number)
+            .setAtMillis(deletion.getAtMillis())
+            .setKind(EventKind.EVENT_KIND_MASS_DELETION)
+            .setCaller(deletion.getCaller())
+            .setWholeDatabase(deletion.getKey().isEmpty())
+            .setText(MassDeletions.describeWithoutKeys(deletion))
+            .build();
+    List<NodeEvent> similar =
+        recent.stream()
+            .filter(old ->
+                old.getKind() == event.getKind()
+                    && old.getWholeDatabase() == event.getWholeDatabase())
+            .toList();
+    if (similar.size() == KEPT_DELETIONS) {
+      recent.remove(similar.getFirst());
+    }
+    append(event, event.toBuilder().setText(MassDeletions.describe(deletion)).build());
+  }
+
+  private void append(NodeEvent kept, NodeEvent logged) {
     if (recent.size() == KEPT) {
       recent.removeFirst();
     }
-    recent.addLast(numbered);
+    recent.addLast(kept);
     if (listener != null) {
-      listener.accept(numbered);
+      listener.accept(logged);
     }
   }
 

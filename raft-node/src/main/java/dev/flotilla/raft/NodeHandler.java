@@ -1,6 +1,7 @@
 package dev.flotilla.raft;
 
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
@@ -43,6 +44,9 @@ public interface NodeHandler {
    * @param caller the caller's address
    */
   default void audit(String caller, String command, String result) {}
+
+  /** Adds a mass deletion to the node's events. */
+  default void recordDeletion(MassDeletion deletion) {}
 
   /**
    * Founds the groups of which this node is a founder and has heard nothing yet.

@@ -2,7 +2,9 @@ package dev.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.proto.admin.v1.EventKind;
+import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.raft.env.Clock;
 import java.util.ArrayList;
@@ -80,5 +82,25 @@ final class NodeEventsTest {
     events.follow(event -> heard.add(event.getText()));
     publish("after");
     assertThat(heard).containsExactly("before", "after");
+  }
+
+  @Test
+  void routineDeletionsEvictNothingElseAndOnlyTheListenerLearnsTheirKeys() {
+    List<String> logged = new ArrayList<>();
+    events.follow(event -> logged.add(event.getText()));
+    publish("started");
+    MassDeletion.Builder deletion = MassDeletion.newBuilder().setCaller("ann").setAtMillis(5);
+    events.addDeletion(deletion.setOperation("FLUSHALL").build());
+    deletion.setOperation("a delete").setKey(ByteString.copyFromUtf8("secret"));
+    for (int i = 0; i < NodeEvents.KEPT; i++) {
+      events.addDeletion(deletion.build());
+    }
+
+    assertThat(events.after(0))
+        .extracting(NodeEvent::getText)
+        .hasSize(2 + NodeEvents.KEPT_DELETIONS)
+        .startsWith("started", "ann began FLUSHALL", "ann began a delete");
+    assertThat(events.after(0).getLast().getAtMillis()).isEqualTo(5);
+    assertThat(logged.getLast()).contains("secret");
   }
 }

@@ -160,6 +160,21 @@ public final class BalancerService implements KvService, MvccService {
                 .orElseGet(() -> failed.apply(AnswerFormat.toFailure(answer, false))));
   }
 
+  /** Announces a delete by prefix. Completes with the refusal, if there is one. */
+  public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+      KeyInterval prefix, CallOptions options) {
+    Call.Builder call = Call.newBuilder().setBeginDeletion(CallFormat.range(prefix));
+    return send(ALL_GROUPS, call, false, options)
+        .thenApply(answer -> {
+          KvAnswer.Failed failed =
+              answer.hasFailure() ? AnswerFormat.toFailure(answer, false) : null;
+          // A balancer before release 0.6 does not know the call.
+          return failed == null || failed.code() == KvAnswer.FailureCode.BAD_REQUEST
+              ? Optional.empty()
+              : Optional.of(failed);
+        });
+  }
+
   /** Starts a watch on sharded keys. */
   public RemoteWatch watch(KeyInterval keys, WatchPosition from, KeyWatch.Listener listener) {
     return watch(keys, from, null, listener);

@@ -102,4 +102,13 @@ public record Layout(
     }
     return layout.build();
   }
+
+  /** The gRPC addresses of all nodes that have a replica. */
+  public List<String> memberAddresses() {
+    return groups().stream()
+        .flatMap(group -> group.members().stream())
+        .map(GroupView.Member::address)
+        .distinct()
+        .toList();
+  }
 }

@@ -41,7 +41,9 @@ public record ClusterEvent(
     STEP_DOWN,
     CHAOS,
     /** A group or a node is added or removed, or a weight changes. */
-    TOPOLOGY;
+    TOPOLOGY,
+    /** A caller began to delete a database, a prefix or a range. */
+    MASS_DELETION;
 
     /** Whether an observer of the cluster detects it; no node reports it. */
     public boolean isObservedExternally() {
@@ -57,7 +59,8 @@ public record ClusterEvent(
             BACKUP_STEP,
             STEP_DOWN,
             CHAOS,
-            TOPOLOGY ->
+            TOPOLOGY,
+            MASS_DELETION ->
             false;
       };
     }
@@ -90,6 +93,7 @@ public record ClusterEvent(
           case EVENT_KIND_MEMBERS, EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Kind.MEMBERS;
           case EVENT_KIND_SNAPSHOT -> Kind.SNAPSHOT;
           case EVENT_KIND_FAILED -> Kind.FAILED;
+          case EVENT_KIND_MASS_DELETION -> Kind.MASS_DELETION;
           case EVENT_KIND_DISK_FULL, EVENT_KIND_DISK_AVAILABLE -> Kind.DISK;
           case EVENT_KIND_ADMIN ->
               EventSentences.isBackupStep(event) ? Kind.BACKUP_STEP : Kind.CONFIGURATION;
@@ -105,11 +109,15 @@ public record ClusterEvent(
           case EVENT_KIND_FAILED, EVENT_KIND_DISK_FULL -> Severity.BAD;
           case EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Severity.WARN;
           case EVENT_KIND_CAMPAIGN -> event.getLostLeader() == 0 ? Severity.INFO : Severity.WARN;
+          case EVENT_KIND_MASS_DELETION -> event.getWholeDatabase() ? Severity.WARN : Severity.INFO;
           default -> Severity.INFO;
         };
     String group = event.getGroup() == 0 ? null : event.getGroupName();
     String text = sentences.of(node, event);
+    // All nodes report the same deletion, and their reports must be equal to be merged.
+    String subject = kind == Kind.MASS_DELETION ? null : node;
     return Optional.of(
-        new ClusterEvent(event.getAtMillis(), kind, severity, group, node, event.getTerm(), text));
+        new ClusterEvent(
+            event.getAtMillis(), kind, severity, group, subject, event.getTerm(), text));
   }
 }

@@ -307,6 +307,7 @@ final class ClusterJoin {
         node.status().getEventsList().stream()
             .map(event -> ClusterEvent.of(node.name(), event, sentences))
             .flatMap(Optional::stream)
+            .filter(event -> event.kind() != Kind.MASS_DELETION || !events.contains(event))
             .forEach(events::add);
       }
     }

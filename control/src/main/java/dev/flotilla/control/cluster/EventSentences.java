@@ -1,6 +1,7 @@
 package dev.flotilla.control.cluster;
 
 import dev.flotilla.proto.admin.v1.NodeEvent;
+import java.time.Instant;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,6 +39,9 @@ final class EventSentences {
             ? node + " has started with version " + started.group(1)
             : event.getText();
       }
+      // A restore needs the exact time, which the dashboard would otherwise round.
+      case EVENT_KIND_MASS_DELETION ->
+          "At " + Instant.ofEpochMilli(event.getAtMillis()) + " " + event.getText();
       default -> event.getText();
     };
   }

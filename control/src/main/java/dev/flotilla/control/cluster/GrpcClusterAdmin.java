@@ -1,5 +1,6 @@
 package dev.flotilla.control.cluster;
 
+import dev.flotilla.net.AddressedChannels;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;

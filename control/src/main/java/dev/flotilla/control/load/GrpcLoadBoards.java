@@ -1,6 +1,6 @@
 package dev.flotilla.control.load;
 
-import dev.flotilla.control.cluster.AddressedChannels;
+import dev.flotilla.net.AddressedChannels;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.load.v1.LoadBoardsGrpc;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;

@@ -68,13 +68,14 @@ public final class AccessCommand implements Callable<Integer> {
           user.path("password").asBoolean(false) ? "yes" : "",
           rate == 0 ? "" : Integer.toString(rate));
     }
-    Table roles = new Table("ROLE", "LEVEL", "READ", "WRITE");
+    Table roles = new Table("ROLE", "LEVEL", "READ", "WRITE", "DENIED");
     for (JsonNode role : table.path("roles")) {
       roles.row(
           role.path("name").asString(""),
           role.path("level").asString(""),
           words(role.path("read")),
-          words(role.path("write")));
+          words(role.path("write")),
+          role.path("denyMassDeletion").asBoolean(false) ? "mass-deletion" : "");
     }
     String state =
         table.path("enabled").asBoolean(false)
@@ -216,6 +217,33 @@ public final class AccessCommand implements Callable<Integer> {
     Map<String, @Nullable Object> fields =
         Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);
     return change(options, "The role " + role + " has more rights.", fields);
+  }
+
+  @Command(
+      name = "deny-mass-deletion",
+      description = {
+        "Denies a role's users flushes, deletes by prefix and range deletes.",
+        "The denial overrides their other roles. They can still delete keys by name."
+      })
+  int denyMassDeletion(
+      @Mixin ClientOptions options,
+      @Parameters(paramLabel = "ROLE", description = "The role's name.") String role) {
+    JsonNode answer = send(options, Json.object("action", "deny-mass-deletion", "role", role));
+    options.print(terminal, answer, "The role " + role + " is denied mass deletion.");
+    if (!answer.path("enabled").asBoolean(false)) {
+      terminal.problem("note: this has no effect until you run flotilla access enable.");
+    }
+    return ExitCode.DONE;
+  }
+
+  @Command(name = "allow-mass-deletion", description = "Reverts deny-mass-deletion.")
+  int allowMassDeletion(
+      @Mixin ClientOptions options,
+      @Parameters(paramLabel = "ROLE", description = "The role's name.") String role) {
+    return change(
+        options,
+        "The role " + role + " is no longer denied mass deletion.",
+        Json.object("action", "allow-mass-deletion", "role", role));
   }
 
   @Command(name = "remove-role", description = "Removes a role, also from all users.")

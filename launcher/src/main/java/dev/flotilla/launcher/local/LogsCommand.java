@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,8 +34,8 @@ import tools.jackson.databind.JsonNode;
       "Shows the end of the log of one process, or of all merged by time.",
       "",
       "With flotilla up, the only process log is named flotilla. With --processes, there is one",
-      "per node, plus balancer and supervisor. audit has the elections, leader changes and",
-      "membership changes of all nodes. up has the output of flotilla start.",
+      "per node, plus balancer and supervisor. audit has the elections, leader changes,",
+      "membership changes and mass deletions. up has the output of flotilla start.",
       "",
       "Exit code 3 when there is no such log."
     },
@@ -43,7 +44,8 @@ import tools.jackson.databind.JsonNode;
       "  flotilla logs -f                    follows new lines until Ctrl-C",
       "  flotilla logs n3 --lines 200        one node, with --processes",
       "  flotilla logs --grep n3             one node, without --processes",
-      "  flotilla logs audit --grep g1       who led g1 and when"
+      "  flotilla logs audit --grep g1       who led g1 and when",
+      "  flotilla logs audit --grep mass-deletion    who flushed what, and the time to restore"
     })
 public final class LogsCommand implements Callable<Integer> {
   private static final String AUDIT = "audit";
@@ -98,7 +100,9 @@ public final class LogsCommand implements Callable<Integer> {
     }
     Path directory = clusterOption.directory().resolve("logs");
     String selector = name == null ? LogSession.LOG : name.equals(AUDIT) ? LogSession.AUDIT : name;
-    try (LogSession session = new LogSession(directory, selector, line -> line.contains(grep))) {
+    Predicate<String> matches = line -> line.contains(grep);
+    try (LogSession session =
+        new LogSession(directory, selector, matches.and(new DistinctDeletions()))) {
       if (session.isEmpty()) {
         throw noLogsFailure(directory);
       }

@@ -151,4 +151,22 @@ class LogsCommandTest {
     assertThat(LogsCommand.auditText("{\"at\":")).isEqualTo("{\"at\":");
     assertThat(LogsCommand.auditText("")).isEmpty();
   }
+
+  @Test
+  void aMassDeletionIsShownOnceAlthoughEveryNodeLogsIt() throws IOException {
+    for (String node : List.of("n1", "n2")) {
+      for (int second = 1; second <= 2; second++) {
+        write(
+            node + ".audit.jsonl",
+            "{\"at\":\"2026-11-21T14:55:0%dZ\",\"node\":\"%s\",".formatted(second, node)
+                + "\"event\":\"mass-deletion\",\"text\":\"ann began FLUSHALL\"}\n");
+      }
+    }
+
+    assertThat(logs("audit", "--grep", "mass-deletion", "--lines", "2")).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines())
+        .containsExactly(
+            "2026-11-21T14:55:01Z  n1  mass-deletion: ann began FLUSHALL",
+            "2026-11-21T14:55:02Z  n1  mass-deletion: ann began FLUSHALL");
+  }
 }

@@ -158,6 +158,11 @@ public final class AccessChanges {
     };
   }
 
+  /** Denies mass deletion to an existing role, or lifts the denial. */
+  public static UnaryOperator<AccessTable> denyMassDeletion(String name, boolean denied) {
+    return changeRole(name, role -> role.setDenyMassDeletion(denied));
+  }
+
   /** Deletes the role and revokes it from all users. */
   public static UnaryOperator<AccessTable> removeRole(String name) {
     return table -> {

@@ -99,7 +99,17 @@ public final class AccessRules {
         : of(principal.roles(), principal.operationsPerSecond());
   }
 
+  /** A denial in one role overrides the grants of all roles, including those of an admin. */
   private Permissions of(Set<String> names, int operationsPerSecond) {
+    Permissions granted = grantedBy(names, operationsPerSecond);
+    boolean denied =
+        names.stream()
+            .anyMatch(
+                name -> roles.getOrDefault(name, Role.getDefaultInstance()).getDenyMassDeletion());
+    return denied ? granted.withoutMassDeletion() : granted;
+  }
+
+  private Permissions grantedBy(Set<String> names, int operationsPerSecond) {
     if (names.contains(ROOT)) {
       return Permissions.ALL;
     }

@@ -19,12 +19,27 @@ public final class Permissions {
   private final KeySet readable;
   private final KeySet writable;
   private final int operationsPerSecond;
+  private final boolean mayMassDelete;
 
   Permissions(Level level, KeySet readable, KeySet writable, int operationsPerSecond) {
+    this(level, readable, writable, operationsPerSecond, true);
+  }
+
+  private Permissions(
+      Level level,
+      KeySet readable,
+      KeySet writable,
+      int operationsPerSecond,
+      boolean mayMassDelete) {
     this.level = level;
     this.readable = readable;
     this.writable = writable;
     this.operationsPerSecond = operationsPerSecond;
+    this.mayMassDelete = mayMassDelete;
+  }
+
+  Permissions withoutMassDeletion() {
+    return new Permissions(level, readable, writable, operationsPerSecond, false);
   }
 
   public Level level() {
@@ -60,6 +75,11 @@ public final class Permissions {
 
   public boolean mayWrite(KeyInterval keys) {
     return writable.containsAll(keys);
+  }
+
+  /** Whether the caller may delete writable keys by database, prefix or range. */
+  public boolean mayMassDelete() {
+    return mayMassDelete;
   }
 
   /** 0 = no limit. */

@@ -61,7 +61,10 @@ final class PrefixDeleteApi {
     }
     calls.check(new KvRequest.Scan(range, 1, false));
     // A cursor is the beginning of a key, which only a reader may learn.
-    KvAnswer.Failed refused = request.permit().decideDelete(prefix, limit.isPresent());
+    KvAnswer.Failed refused =
+        range.equals(prefix) || limit.isEmpty()
+            ? request.permit().beginDelete(prefix, limit.isPresent())
+            : request.permit().decideDelete(prefix, true);
     OpenOperation open =
         request
             .permit()
@@ -138,7 +141,9 @@ final class PrefixDeleteApi {
     private void onStep(Progress now) {
       if (now.isOver() || limit.isPresent()) {
         end.complete(now);
-      } else if (abandoned || !permit.permissions().mayWrite(prefix)) {
+      } else if (abandoned
+          || !permit.permissions().mayWrite(prefix)
+          || !permit.permissions().mayMassDelete()) {
         String reason = abandoned ? "the connection was closed" : "the permission was revoked";
         end.complete(
             now.failed(KvAnswer.Failed.unanswered(0, 0, FailureCode.FORBIDDEN, false, reason)));

@@ -74,6 +74,7 @@ record ExchangeCalls(
       return switch (call.getOpCase()) {
         case DESCRIBE -> CompletableFuture.completedFuture(describe(permit));
         case POSITION -> watches.position(call.getPosition(), permit, options);
+        case BEGIN_DELETION -> beginDeletion(CallFormat.keys(call.getBeginDeletion()), permit);
         case WATCH -> refuse(FailureCode.BAD_REQUEST, "a watch needs a request of its own");
         case KEYSPACE_COMMAND ->
             keyspaces.execute(call.getKeyspaceCommand(), permit, numbered(options, call, permit));
@@ -88,6 +89,15 @@ record ExchangeCalls(
     } catch (IllegalArgumentException e) {
       return refuse(FailureCode.BAD_REQUEST, String.valueOf(e.getMessage()));
     }
+  }
+
+  private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
+    // A caller who may not read the keys gets the refusal from its first scan.
+    KvAnswer.Failed refused =
+        permit.permissions().mayRead(keys) ? permit.beginDelete(keys, true) : null;
+    return refused == null
+        ? CompletableFuture.completedFuture(Answer.newBuilder())
+        : refuse(refused.code(), refused.message());
   }
 
   private Answer.Builder describe(Permit permit) {

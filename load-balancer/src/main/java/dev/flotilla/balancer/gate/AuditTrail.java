@@ -3,6 +3,9 @@ package dev.flotilla.balancer.gate;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.cluster.ClusterEvent;
+import dev.flotilla.proto.admin.v1.MassDeletion;
+import dev.flotilla.proto.audit.DeletionLogLimiter;
+import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.proto.task.Tasks;
 import io.micrometer.core.instrument.Counter;
@@ -12,14 +15,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The audit log, one JSON line per event. Failed logins, denied operations and administrative
- * actions are always logged; reads and writes optionally. Keys are logged, values never.
+ * The audit log, one JSON line per event. Failed logins, denied operations, mass deletions and
+ * administrative actions are always logged; reads and writes optionally. Keys are logged, values
+ * never.
  *
  * <p>Lines wait in a bounded queue, so a slow disk delays no request. When the queue is full, the
  * line is dropped and counted; if the log is required, the action is refused. Thread-safe.
@@ -30,6 +36,7 @@ public final class AuditTrail implements AutoCloseable {
   private static final int MAX_WAITING = 8_192;
   private static final long RETRY_MILLIS = 1_000;
   private static final long CLOSE_MILLIS = 1_000;
+  private static final long SUMMARY_CHECK_MILLIS = 5_000;
 
   /** Per caller. A flood of denials would rotate older lines out of the log. */
   private static final int MAX_DENIALS_PER_SECOND = 20;
@@ -73,17 +80,33 @@ public final class AuditTrail implements AutoCloseable {
   private final Sink sink;
   private final BlockingQueue<String> lines = new ArrayBlockingQueue<>(MAX_WAITING);
   private final Counter dropped;
+  private final DeletionLogLimiter deletions;
   private final Thread writer = Thread.ofVirtual().name("audit").unstarted(this::writeAll);
   private final PeriodicTask writing = Tasks.PROCESS.named("audit-log");
   private volatile boolean failing;
 
   public AuditTrail(Options options, Sink sink, MeterRegistry registry) {
+    this(options, sink, _ -> {}, registry);
+  }
+
+  /**
+   * @param onDeletion also receives each record of a mass deletion, and must not block
+   */
+  public AuditTrail(
+      Options options, Sink sink, Consumer<MassDeletion> onDeletion, MeterRegistry registry) {
     this.options = options;
     this.sink = sink;
     this.dropped =
         Counter.builder("flotilla_balancer_audit_dropped")
             .description("Lines that the audit log had no room for.")
             .register(registry);
+    this.deletions =
+        new DeletionLogLimiter(
+            System::nanoTime,
+            deletion -> {
+              offer(lineOf(deletion));
+              onDeletion.accept(deletion);
+            });
     writer.start();
   }
 
@@ -134,6 +157,29 @@ public final class AuditTrail implements AutoCloseable {
       line.put("node", event.node());
     }
     offer(line.put("text", event.text()));
+  }
+
+  /**
+   * Logs a mass deletion. Call it before the first key is deleted.
+   *
+   * @return false when the deletion must be refused
+   */
+  public boolean massDeletion(Caller caller, MassDeletion.Builder deletion) {
+    if (refuses()) {
+      return false;
+    }
+    long atMillis = MassDeletions.restorePoint(System.currentTimeMillis());
+    deletions.add(deletion.setAtMillis(atMillis).setCaller(caller.name()).build());
+    return true;
+  }
+
+  private static ObjectNode lineOf(MassDeletion deletion) {
+    return JSON.createObjectNode()
+        .put("at", Instant.ofEpochMilli(deletion.getAtMillis()).toString())
+        .put("node", "balancer")
+        .put("event", MassDeletions.EVENT)
+        .put("text", MassDeletions.describe(deletion))
+        .put("caller", deletion.getCaller());
   }
 
   /** Whether permitted operations are logged. */
@@ -199,7 +245,11 @@ public final class AuditTrail implements AutoCloseable {
   private void writeAll() {
     try {
       while (true) {
-        write(lines.take());
+        String line = lines.poll(SUMMARY_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        if (line != null) {
+          write(line);
+        }
+        deletions.flushIfDue();
       }
     } catch (InterruptedException closed) {
       writeRest();
@@ -230,6 +280,7 @@ public final class AuditTrail implements AutoCloseable {
   /** Flushes the queue, waiting at most one second. */
   @Override
   public void close() {
+    deletions.flush();
     writing.close();
     writer.interrupt();
     try {

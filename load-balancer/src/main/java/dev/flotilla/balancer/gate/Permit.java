@@ -5,6 +5,7 @@ import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -13,6 +14,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.ValueReader;
 import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
@@ -334,8 +336,25 @@ public final class Permit implements AutoCloseable {
             : audit().wants(false);
     KvAnswer.Failed refused =
         needsNoCheck(audited) ? null : authorise(RequiredAccess.of(request), audited, true);
+    if (refused == null
+        && request instanceof MvccRequest.Execute write
+        && RequiredAccess.hasRangeDelete(write.command().getTxn())) {
+      refused = auditRangeDeletes(write);
+    }
     hasRefused = refused != null;
     return refused;
+  }
+
+  /** Logs the deletes of both branches, because the record must precede the comparison. */
+  private KvAnswer.@Nullable Failed auditRangeDeletes(MvccRequest.Execute write) {
+    String keyspace =
+        gate.service.layout().group(write.group()).map(GroupView::name).orElse("unknown");
+    for (KeyInterval keys : RequiredAccess.of(write).deletedRanges()) {
+      if (!audit().massDeletion(caller, MassDeletions.ofRange(keyspace, keys))) {
+        return Gate.unaudited();
+      }
+    }
+    return null;
   }
 
   /** Whether it has refused the last keyspace request. */
@@ -358,6 +377,16 @@ public final class Permit implements AutoCloseable {
    */
   public KvAnswer.@Nullable Failed decideDelete(KeyInterval keys, boolean revealsKeys) {
     return authorise(RequiredAccess.delete(keys, revealsKeys), audit().wants(true), true);
+  }
+
+  /**
+   * Like {@link #decideDelete} for the first step of a delete by prefix, which is always audited.
+   */
+  public KvAnswer.@Nullable Failed beginDelete(KeyInterval keys, boolean revealsKeys) {
+    KvAnswer.Failed refused = decideDelete(keys, revealsKeys);
+    return refused != null || audit().massDeletion(caller, MassDeletions.ofPrefix(keys))
+        ? refused
+        : Gate.unaudited();
   }
 
   /** Authorises adding up the keys of these ranges. Returns the refusal, or null if allowed. */

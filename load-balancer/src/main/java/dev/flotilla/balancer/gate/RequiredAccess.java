@@ -37,7 +37,31 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
         return false;
       }
     }
-    return granted.includes(level);
+    return granted.includes(level) && (granted.mayMassDelete() || deletedRanges().isEmpty());
+  }
+
+  /** The ranges that the request deletes. No other write covers more than one key. */
+  List<KeyInterval> deletedRanges() {
+    return uses.stream()
+        .filter(KeyUse::writes)
+        .map(KeyUse::keys)
+        .filter(keys -> !keys.isOneKey() && !keys.isEmpty())
+        .toList();
+  }
+
+  /** Whether any branch has a range delete. Unlike {@link #deletedRanges}, this copies no keys. */
+  static boolean hasRangeDelete(TxnRequest txn) {
+    return hasRangeDelete(txn.getSuccessList()) || hasRangeDelete(txn.getFailureList());
+  }
+
+  private static boolean hasRangeDelete(List<RequestOp> branch) {
+    for (RequestOp operation : branch) {
+      if (!operation.getRequestDeleteRange().getRangeEnd().isEmpty()
+          || (operation.hasRequestTxn() && hasRangeDelete(operation.getRequestTxn()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Why it is not permitted. It names only keys that the caller has sent. */
@@ -51,7 +75,9 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
             .formatted(subject(use.keys()), who, unwritable ? "write" : "read");
       }
     }
-    return "permission denied: this needs the level " + name(level);
+    return granted.includes(level)
+        ? "permission denied: a role of " + who + " is denied mass deletion"
+        : "permission denied: this needs the level " + name(level);
   }
 
   private static String subject(KeyInterval keys) {

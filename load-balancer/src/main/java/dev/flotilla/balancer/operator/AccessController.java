@@ -12,11 +12,13 @@ import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.Locale;
 import java.util.Map;
@@ -37,10 +39,12 @@ public final class AccessController {
   private static final Set<String> FIELDS =
       Set.of("user", "role", "key", "read", "write", "level", "operations-per-second");
 
+  private final KvService service;
   private final Gate gate;
   private final AccessControl access;
 
-  AccessController(Gate gate) {
+  AccessController(KvService service, Gate gate) {
+    this.service = service;
     this.gate = gate;
     this.access = gate.access();
   }
@@ -80,23 +84,40 @@ public final class AccessController {
           case "grant-role" -> AccessChanges.grantRole(user, role);
           case "revoke-role" -> AccessChanges.revokeRole(user, role);
           case "grant" -> AccessChanges.extendRole(role(role, fields));
+          case "deny-mass-deletion" -> {
+            requireDenialLevel();
+            yield AccessChanges.denyMassDeletion(role, true);
+          }
+          case "allow-mass-deletion" -> AccessChanges.denyMassDeletion(role, false);
           case "remove-role" -> AccessChanges.removeRole(role);
           case "enable" -> AccessChanges.enableWith(hash);
           case "disable" -> AccessChanges.disable();
           default ->
               throw HttpProblem.badRequest(
                   "action must be add-user, add-token, end-old-tokens, remove-user, grant-role,"
-                      + " revoke-role, grant, remove-role, enable, disable or test");
+                      + " revoke-role, grant, remove-role, deny-mass-deletion,"
+                      + " allow-mass-deletion, enable, disable or test");
         };
     String subject =
         switch (action) {
           case "enable", "disable" -> "";
-          case "grant", "remove-role" -> " " + role;
+          case "grant", "remove-role", "deny-mass-deletion", "allow-mass-deletion" -> " " + role;
           case "grant-role", "revoke-role" -> " " + user + " " + role;
           default -> " " + user;
         };
     boolean issuesToken = Set.of("add-user", "add-token", "enable").contains(action);
     return change(request, action + subject, change, issuesToken ? token : null);
+  }
+
+  /**
+   * Until the upgrade is finalized, a balancer of release 0.5 may run, which ignores the denial.
+   */
+  private void requireDenialLevel() {
+    if (service.layout().level() < Levels.V0_6) {
+      throw HttpProblem.conflict(
+          "denying mass deletion needs level %d; once all processes run release %s, run `flotilla upgrade finalize`"
+              .formatted(Levels.V0_6, Levels.release(Levels.V0_6)));
+    }
   }
 
   private static int rate(String text) {
@@ -211,6 +232,7 @@ public final class AccessController {
                       : role.getLevel().name().replace("LEVEL_", "").toLowerCase(Locale.ROOT));
       ArrayNode read = entry.putArray("read");
       ArrayNode write = entry.putArray("write");
+      entry.put("denyMassDeletion", role.getDenyMassDeletion());
       for (KeyGrant grant : role.getGrantsList()) {
         String keys = keys(grant);
         if (grant.getRead()) {

@@ -10,6 +10,7 @@ import dev.flotilla.balancer.gate.Caller;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.CertificateCheck;
+import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyRights;
@@ -50,6 +51,16 @@ final class ClientIdentity {
     @Override
     public boolean audit(String command, List<ByteString> keys) {
       return trail.operation(caller, auditName(command), keys);
+    }
+
+    @Override
+    public boolean mayMassDelete() {
+      return granted.mayMassDelete();
+    }
+
+    @Override
+    public boolean auditMassDeletion(String operation) {
+      return trail.massDeletion(caller, MassDeletion.newBuilder().setOperation(operation));
     }
 
     @Override

@@ -19,6 +19,9 @@ public final class Feed {
 
   static final int MAX_ITEMS = 200;
 
+  /** The limit per severity, so that routine deletions evict neither a flush nor other events. */
+  static final int MAX_DELETIONS = 24;
+
   private final Deque<Item> items = new ArrayDeque<>();
   private final Set<String> identities = new HashSet<>();
   private long lastId;
@@ -27,6 +30,18 @@ public final class Feed {
   synchronized boolean add(ClusterEvent event) {
     if (!identities.add(identity(event))) {
       return false;
+    }
+    if (event.kind() == ClusterEvent.Kind.MASS_DELETION) {
+      List<Item> similar =
+          items.stream()
+              .filter(item ->
+                  item.event().kind() == event.kind()
+                      && item.event().severity() == event.severity())
+              .toList();
+      if (similar.size() == MAX_DELETIONS) {
+        items.remove(similar.getFirst());
+        identities.remove(identity(similar.getFirst().event()));
+      }
     }
     if (items.size() == MAX_ITEMS) {
       identities.remove(identity(items.removeFirst().event()));

@@ -33,6 +33,7 @@ const COLUMNS = {
     Level: (role) => role.level ?? NONE,
     Reads: (role) => words(role.read),
     Writes: (role) => words(role.write),
+    Denied: (role) => (role.denyMassDeletion ? 'mass deletion' : NONE),
   },
 };
 

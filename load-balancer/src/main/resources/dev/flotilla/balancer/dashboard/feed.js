@@ -13,6 +13,9 @@ const SEVERITY = { info: 'Info', warn: 'Warning', bad: 'Critical' };
 /** Kinds that every election and every backup has many of. Another event tells the outcome. */
 const STEPS = new Set(['election', 'backup-step']);
 
+/** The limit per severity, so that routine deletions evict neither a flush nor other events. */
+const MAX_DELETIONS = 24;
+
 const MAX_TEXT = 500;
 
 /** Fills in an event's missing fields; null if it has no text. Pure. */
@@ -71,10 +74,15 @@ export class FeedLog {
     }
     this.events.splice(at, 0, event);
     this.#keys.add(event.key);
+    const surplus = this.events.filter(({ kind, severity }) => kind === 'mass-deletion' && severity === event.severity)[MAX_DELETIONS];
+    if (surplus !== undefined) {
+      this.events.splice(this.events.indexOf(surplus), 1);
+      this.#keys.delete(surplus.key);
+    }
     while (this.events.length > this.limit) {
       this.#keys.delete(this.events.pop().key);
     }
-    return at;
+    return surplus === event ? -1 : at;
   }
 }
 

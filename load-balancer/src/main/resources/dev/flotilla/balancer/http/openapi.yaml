@@ -1160,6 +1160,7 @@ paths:
                         level: {type: string, nullable: true}
                         read: {type: array, items: {type: string}}
                         write: {type: array, items: {type: string}}
+                        denyMassDeletion: {type: boolean, description: "Whether the role's users are denied flushes, deletes by prefix and range deletes."}
     post:
       summary: Change users and roles
       operationId: changeAccess
@@ -1175,7 +1176,7 @@ paths:
               properties:
                 action:
                   type: string
-                  enum: [enable, disable, add-user, remove-user, add-token, end-old-tokens, grant-role, revoke-role, grant, remove-role, test]
+                  enum: [enable, disable, add-user, remove-user, add-token, end-old-tokens, grant-role, revoke-role, grant, remove-role, test, deny-mass-deletion, allow-mass-deletion]
                 user: {type: string}
                 role: {type: string}
                 read: {type: string, description: "With `grant`: opens all keys that begin like this."}

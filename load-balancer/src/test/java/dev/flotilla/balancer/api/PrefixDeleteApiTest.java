@@ -3,15 +3,24 @@ package dev.flotilla.balancer.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.proto.access.v1.AccessTable;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,5 +98,57 @@ final class PrefixDeleteApiTest {
     HttpResponse<String> failed = delete("?prefix=a/");
     assertThat(failed.statusCode()).isEqualTo(503);
     assertThat(failed.body()).contains("not_applied");
+  }
+
+  @Test
+  void aRoleIsDeniedMassDeletionOnlyOnceTheUpgradeIsFinalized() {
+    FakeKv kv = new FakeKv(3);
+    AtomicReference<AccessTable> table = new AtomicReference<>(TestAccess.table());
+    AccessSource source =
+        new AccessSource() {
+          @Override
+          public AccessRules current() {
+            return new AccessRules(table.get());
+          }
+
+          @Override
+          public CompletableFuture<AccessTable> change(UnaryOperator<AccessTable> change) {
+            return CompletableFuture.completedFuture(table.updateAndGet(change));
+          }
+        };
+    try (TestApi api = TestApi.guarded(kv, source)) {
+      kv.level = Levels.V0_5;
+      assertThat(changeWriter(api, "deny-mass-deletion")).contains("flotilla upgrade finalize");
+      assertThat(deleteAsWriter(api)).isEqualTo(200);
+
+      kv.level = Levels.V0_6;
+      assertThat(changeWriter(api, "deny-mass-deletion")).contains("enabled");
+      assertThat(deleteAsWriter(api)).isEqualTo(403);
+      assertThat(changeWriter(api, "allow-mass-deletion")).contains("enabled");
+      assertThat(deleteAsWriter(api)).isEqualTo(200);
+      Awaitility.await()
+          .untilAsserted(() ->
+              assertThat(api.audit)
+                  .filteredOn(line -> line.contains("writer@127.0.0.1 began a delete by prefix"))
+                  .hasSize(2));
+    }
+  }
+
+  private static String changeWriter(TestApi api, String action) {
+    String body = "{\"action\":\"" + action + "\",\"role\":\"writer\"}";
+    return api.call(
+            "POST",
+            "/api/access",
+            body,
+            "Authorization",
+            "Bearer admin",
+            "Content-Type",
+            "application/json")
+        .body();
+  }
+
+  private static int deleteAsWriter(TestApi api) {
+    return api.call("DELETE", "/v1/kv?prefix=app/", "", "Authorization", "Bearer writer")
+        .statusCode();
   }
 }

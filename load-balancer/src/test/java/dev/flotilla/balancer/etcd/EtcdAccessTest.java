@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.gate.AuditTrail;
 import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.AuthRoleGetRequest;
 import dev.flotilla.proto.etcd.v3.AuthStatusRequest;
@@ -459,5 +460,34 @@ final class EtcdAccessTest {
                     .withInterceptors(token("admin"))
                     .userGrantRole(grant)))
         .isEqualTo("FAILED_PRECONDITION etcdserver: user name not found");
+  }
+
+  @Test
+  void aRangeDeleteIsAuditedAndCanBeDenied() {
+    DeleteRangeRequest one = DeleteRangeRequest.newBuilder().setKey(key("app/m")).build();
+    DeleteRangeRequest range = one.toBuilder().setRangeEnd(key("app/mz")).build();
+    TxnRequest.Builder nested = TxnRequest.newBuilder();
+    nested
+        .addFailureBuilder()
+        .getRequestTxnBuilder()
+        .addSuccessBuilder()
+        .setRequestDeleteRange(range);
+    assertThat(outcome(() -> kv("editor").txn(nested.build()))).isEqualTo("done");
+    await()
+        .until(() ->
+            AUDIT.stream()
+                .anyMatch(
+                    line -> line.matches(".*mass-deletion.*editor@.*'app/m' up to 'app/mz'.*")));
+
+    AccessTable.Builder table = TestAccess.table().toBuilder();
+    table.getRolesBuilderList().forEach(role -> role.setDenyMassDeletion(true));
+    ACCESS.set(table.build());
+    try {
+      assertThat(outcome(() -> kv("editor").deleteRange(range))).isEqualTo(DENIED);
+      assertThat(outcome(() -> kv("editor").txn(nested.build()))).isEqualTo(DENIED);
+      assertThat(outcome(() -> kv("editor").deleteRange(one))).isEqualTo("done");
+    } finally {
+      ACCESS.set(TestAccess.table());
+    }
   }
 }

@@ -308,4 +308,23 @@ final class RedisAccessTest {
     assertThat(stranger.read()).isEqualTo(CLOSED);
     assertThat(anna.call("PING")).isEqualTo("+PONG");
   }
+
+  @Test
+  void aFlushIsAuditedWithoutAccessControl() throws IOException {
+    access.set(AccessTable.getDefaultInstance());
+    port.connect().write("flushdb\r\n");
+    await(() -> port.audit.size() == 1);
+    assertThat(port.audit.getFirst())
+        .contains("mass-deletion", "127.0.0.1 began FLUSHDB of database 0");
+  }
+
+  @Test
+  void aDenialOfMassDeletionOverridesOtherRoles() throws IOException {
+    AccessTable.Builder table = table(0).toBuilder();
+    table.addRolesBuilder().setName("careful").setDenyMassDeletion(true);
+    access.set(
+        table.addUsers(TestAccess.user("bob", "root").toBuilder().addRoles("careful")).build());
+    assertThat(as("bob").call("FLUSHALL"))
+        .startsWith("-NOPERM this user has no permissions to run the 'flushall' command");
+  }
 }

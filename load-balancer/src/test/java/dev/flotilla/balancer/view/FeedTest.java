@@ -46,4 +46,18 @@ final class FeedTest {
     // What was forgotten may be said again.
     assertThat(feed.add(event(Kind.ELECTION, "n1", 0, "n1 asks"))).isTrue();
   }
+
+  @Test
+  void routineDeletionsEvictNeitherAFlushNorOtherEvents() {
+    feed.add(event(Kind.LEADER, "n1", 1, "n1 leads"));
+    feed.add(new ClusterEvent(2, Kind.MASS_DELETION, Severity.WARN, null, null, 0, "flush"));
+    for (int i = 0; i < Feed.MAX_ITEMS; i++) {
+      feed.add(event(Kind.MASS_DELETION, "n1", i, "prefix"));
+    }
+
+    assertThat(feed.after(0))
+        .extracting(item -> item.event().text())
+        .hasSize(2 + Feed.MAX_DELETIONS)
+        .startsWith("n1 leads", "flush");
+  }
 }

@@ -2,10 +2,12 @@ package dev.flotilla.raft.node;
 
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.EventKind;
+import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.NodeEvent;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.recovery.v1.ReplicaCopy;
@@ -30,6 +32,7 @@ import dev.flotilla.raft.replica.RecoveredReplica;
 import dev.flotilla.raft.replica.ReplicaContext;
 import dev.flotilla.raft.replica.ReplicaOpening;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -145,6 +148,17 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
             .setText(command)
             .setCaller(caller)
             .setResult(result));
+  }
+
+  @Override
+  public void recordDeletion(MassDeletion deletion) {
+    log.info(
+        "{}: {} at {}: {}",
+        options.name(),
+        MassDeletions.EVENT,
+        Instant.ofEpochMilli(deletion.getAtMillis()),
+        MassDeletions.describeWithoutKeys(deletion));
+    events.addDeletion(deletion);
   }
 
   @Override

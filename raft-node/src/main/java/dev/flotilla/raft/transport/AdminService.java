@@ -1,21 +1,27 @@
 package dev.flotilla.raft.transport;
 
+import dev.flotilla.net.CallAttributes;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.BootstrapReply;
 import dev.flotilla.proto.admin.v1.BootstrapRequest;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
+import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RaiseFormatReply;
 import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
+import dev.flotilla.proto.admin.v1.RecordDeletionReply;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.audit.DeletionLogLimiter;
+import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.AdminAudit;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.env.NodeLevel;
+import dev.flotilla.range.KeyInterval;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -30,6 +36,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for operators' tools. */
 final class AdminService extends AdminGrpc.AdminImplBase {
+  private static final int MAX_DELETION_BYTES = 4 << 10;
+
+  private final String cluster;
+  private final DeletionLogLimiter clientDeletions;
   private final NodeHandler node;
   private final NodeLevel level;
   private final Supplier<List<String>> oldClients;
@@ -37,7 +47,13 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
   AdminService(
-      NodeHandler node, NodeLevel level, Supplier<List<String>> oldClients, HealthSource health) {
+      String cluster,
+      NodeHandler node,
+      NodeLevel level,
+      Supplier<List<String>> oldClients,
+      HealthSource health) {
+    this.cluster = cluster;
+    this.clientDeletions = new DeletionLogLimiter(System::nanoTime, node::recordDeletion);
     this.health = health;
     this.oldClients = oldClients;
     this.node = node;
@@ -47,6 +63,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
     balancers.asked(MethodAccess.caller(), request);
+    clientDeletions.flushIfDue(); // balancers ask every few seconds, so this needs no timer
     CompletableFuture<NodeStatus> status =
         node.status(request.getStateHash()).thenApply(this::complete);
     answer(
@@ -71,6 +88,27 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .addAllFailingTasks(Tasks.PROCESS.failing())
         .addAllFailingTasks(balancers.failingTasksOfSupervisor())
         .build();
+  }
+
+  @Override
+  public void recordDeletion(MassDeletion request, StreamObserver<RecordDeletionReply> reply) {
+    if (request.getSerializedSize() > MAX_DELETION_BYTES) {
+      reply.onError(
+          Status.INVALID_ARGUMENT.withDescription("the record is too large").asRuntimeException());
+      return;
+    }
+    if (!request.getCaller().isEmpty()
+        && MethodAccess.mayConfigure(CallAttributes.current(), cluster)) {
+      node.recordDeletion(request); // the balancer has limited the rate
+    } else {
+      // A client may report only its own deletes by prefix.
+      clientDeletions.add(
+          MassDeletions.ofPrefix(KeyInterval.ofPrefix(request.getKey()))
+              .setAtMillis(request.getAtMillis())
+              .setCaller(MethodAccess.callerWithoutPort())
+              .build());
+    }
+    answer(CompletableFuture.completedFuture(RecordDeletionReply.getDefaultInstance()), reply);
   }
 
   @Override

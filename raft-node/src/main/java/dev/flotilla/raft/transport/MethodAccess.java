@@ -31,6 +31,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,7 @@ final class MethodAccess implements ServerInterceptor {
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           // The driver asks for the status and moves replicas.
           row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
+          row(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           row(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
           row(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
@@ -135,6 +137,17 @@ final class MethodAccess implements ServerInterceptor {
     String address = String.valueOf(call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     List<CertificateIdentity> identities = identities(call);
     return identities.isEmpty() ? address : identities.getFirst() + " " + address;
+  }
+
+  /** Like {@link #caller}, but without the port, so all connections of a program have one name. */
+  static String callerWithoutPort() {
+    Attributes call = CallAttributes.current();
+    String host =
+        call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote
+            ? remote.getHostString()
+            : "unknown";
+    List<CertificateIdentity> identities = identities(call);
+    return identities.isEmpty() ? host : identities.getFirst() + "@" + host;
   }
 
   /** Empty without TLS. */

@@ -97,7 +97,13 @@ public final class NodeServer implements AutoCloseable {
             .addService(clients)
             .addService(clients.control())
             .addServices(Stream.of(more).map(BindableService::bindService).toList())
-            .addService(new AdminService(node, transport.level(), clients::oldClients, health))
+            .addService(
+                new AdminService(
+                    layout.get().getClusterId(),
+                    node,
+                    transport.level(),
+                    clients::oldClients,
+                    health))
             .addService(heartbeats)
             .build();
     try {

@@ -96,6 +96,11 @@ public final class Arguments {
     return (int) number;
   }
 
+  /** The name of a FLUSHDB or FLUSHALL in the audit log. */
+  public static String describeFlush(boolean all, int database) {
+    return all ? "FLUSHALL" : "FLUSHDB of database " + database;
+  }
+
   /** The databases that FLUSHDB or FLUSHALL empties. */
   public static int[] flushedDatabases(boolean all, List<ByteString> arguments, int selected) {
     if (arguments.size() > 2

@@ -31,6 +31,8 @@ public enum CommandFlag implements CommandTrait {
   CALLS_FUNCTION,
   /** It may change the cluster's data although it lacks {@link #WRITE}, as PUBLISH does. */
   MAY_WRITE,
+  /** The command is a flush, which a role can be denied. */
+  MASS_DELETION,
   /** It replaces its keys without looking at them. */
   BLIND_WRITE,
   /** It returns the string of its only key, so a cached record answers it without its handler. */

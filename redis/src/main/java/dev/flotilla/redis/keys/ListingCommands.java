@@ -2,6 +2,7 @@ package dev.flotilla.redis.keys;
 
 import static dev.flotilla.redis.command.CommandFlag.BARRIER;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.MASS_DELETION;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 
@@ -87,6 +88,7 @@ public final class ListingCommands {
             (context, arguments) -> flush(false, context, arguments),
             WRITE,
             BARRIER,
+            MASS_DELETION,
             SessionAction.FLUSH_DATABASE)
         .add(
             "FLUSHALL [ASYNC | SYNC]",
@@ -96,6 +98,7 @@ public final class ListingCommands {
             (context, arguments) -> flush(true, context, arguments),
             WRITE,
             BARRIER,
+            MASS_DELETION,
             SessionAction.FLUSH_ALL_DATABASES);
   }
 
@@ -134,9 +137,11 @@ public final class ListingCommands {
 
   /** In a MULTI or a script. Outside, the session deletes any number of keys in steps. */
   private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
+    context.requireMassDeletion(all ? "flushall" : "flushdb");
     for (int database : Arguments.flushedDatabases(all, arguments, context.database())) {
       context.keyspace(database).clear();
     }
+    context.auditMassDeletion(Arguments.describeFlush(all, context.database()));
     return Reply.OK;
   }
 }

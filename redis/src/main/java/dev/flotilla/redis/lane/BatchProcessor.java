@@ -230,7 +230,7 @@ final class BatchProcessor {
       finish(); // the job's reply names the limit
     } else {
       batch.keepOnly(run.jobsRun);
-      batch.jobs().forEach(Job::auditUndeclaredKeys);
+      batch.jobs().forEach(Job::audit);
       if (batch.dropCancelled()) {
         attemptOnly(size());
       } else {

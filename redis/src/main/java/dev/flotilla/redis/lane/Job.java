@@ -79,6 +79,7 @@ public final class Job {
 
   private volatile boolean auditFailed;
   private Set<JobResult.Access> audited = Set.of();
+  private Set<String> auditedDeletions = Set.of();
   private long pipelineStart;
   private long number;
 
@@ -208,8 +209,22 @@ public final class Job {
     return mayWrite && !isProbe;
   }
 
-  /** Logs the undeclared keys that the latest run has used. A failure cancels the job. */
-  void auditUndeclaredKeys() {
+  /** Logs the undeclared keys and the flushes of the latest run. A failure cancels the job. */
+  void audit() {
+    auditUndeclaredKeys();
+    if (result.massDeletions.isEmpty()) {
+      return;
+    }
+    for (String operation : result.massDeletions) {
+      if (!auditedDeletions.contains(operation)
+          && !commands.getFirst().rights().auditMassDeletion(operation)) {
+        auditFailed = true;
+      }
+    }
+    auditedDeletions = result.massDeletions;
+  }
+
+  private void auditUndeclaredKeys() {
     if (result.undeclared.isEmpty()) {
       return;
     }

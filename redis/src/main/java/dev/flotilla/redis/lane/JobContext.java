@@ -27,6 +27,7 @@ import dev.flotilla.redis.view.RunAborted;
 import dev.flotilla.redis.waiting.Wait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -261,6 +262,9 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (spec == null) {
       return null;
     }
+    if (spec.has(CommandFlag.MASS_DELETION) && !access.rights.mayMassDelete()) {
+      return false;
+    }
     return !spec.accepts(arguments.size())
         || Invocation.of(spec, arguments, database(), access.rights, maxValueBytes()).forbiddenKey()
             == null;
@@ -274,6 +278,19 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public void requireInternalRead(ByteString key) {
     access.require(RedisKeys.ROOT.concat(key), false);
+  }
+
+  @Override
+  public void requireMassDeletion(String command) {
+    if (!access.rights.mayMassDelete()) {
+      throw access.deny(prefix, true, EngineErrors.massDeletionDenied(command));
+    }
+  }
+
+  @Override
+  public void auditMassDeletion(String operation) {
+    result.massDeletions = new LinkedHashSet<>(result.massDeletions);
+    result.massDeletions.add(operation);
   }
 
   @Override

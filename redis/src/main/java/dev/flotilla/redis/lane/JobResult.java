@@ -34,6 +34,9 @@ public final class JobResult {
   /** The uses of keys that the command does not name, if the audit log wants them. */
   Set<Access> undeclared = Set.of();
 
+  /** The flushes of this run, as the audit log names them. */
+  Set<String> massDeletions = Set.of();
+
   /** A limit that has failed one command, without ending the job. */
   @Nullable LimitExceeded exceededByCommand;
 

@@ -197,7 +197,7 @@ final class LargeJob {
         throw new AttemptFailure(
             AttemptFailure.Kind.ABORTED, "it publishes, and needs another anchor");
       }
-      job.auditUndeclaredKeys();
+      job.audit();
       if (job.mustNotCommit()) {
         throw new AttemptFailure(AttemptFailure.Kind.REFUSED, "it was withdrawn");
       }

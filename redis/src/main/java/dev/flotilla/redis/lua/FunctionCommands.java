@@ -2,6 +2,7 @@ package dev.flotilla.redis.lua;
 
 import static dev.flotilla.redis.command.CommandFlag.CALLS_FUNCTION;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.MASS_DELETION;
 import static dev.flotilla.redis.command.CommandFlag.MAY_WRITE;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
@@ -105,6 +106,7 @@ public final class FunctionCommands {
             "Deletes all libraries.",
             FunctionCommands::flush,
             WRITE,
+            MASS_DELETION,
             NOSCRIPT)
         .add(
             "FUNCTION|LIST [LIBRARYNAME library-name-pattern] [WITHCODE]",
@@ -218,6 +220,7 @@ public final class FunctionCommands {
     context.requireInternalWrite(RedisKeys.FUNCTIONS);
     Collection<LibrarySource> sources = sourcesIn(arguments.get(2));
     if (policy == Policy.FLUSH) {
+      context.requireMassDeletion("function|restore");
       context.internal().delete(RedisKeys.FUNCTIONS);
     }
     FunctionCatalog catalog = FunctionCatalog.open(context);
@@ -227,6 +230,9 @@ public final class FunctionCommands {
       }
     }
     libraries.store(catalog, sources, context.mustBeBrief());
+    if (policy == Policy.FLUSH) {
+      context.auditMassDeletion("FUNCTION RESTORE with FLUSH");
+    }
     return Reply.OK;
   }
 
@@ -277,7 +283,9 @@ public final class FunctionCommands {
       throw new CommandError("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
     context.requireInternalWrite(RedisKeys.FUNCTIONS);
+    context.requireMassDeletion("function|flush");
     context.internal().delete(RedisKeys.FUNCTIONS);
+    context.auditMassDeletion("FUNCTION FLUSH");
     return Reply.OK;
   }
 }

@@ -30,7 +30,14 @@ public final class EngineErrors {
   private EngineErrors() {}
 
   public static boolean isDenial(Reply reply) {
-    return reply.equals(Reply.error(NO_PERMISSION));
+    return reply instanceof Reply.Failure failure
+        && failure.text().toStringUtf8().startsWith("NOPERM ");
+  }
+
+  public static String massDeletionDenied(String command) {
+    return "NOPERM this user has no permissions to run the '"
+        + command
+        + "' command; a role of the user is denied mass deletion";
   }
 
   /** Whether the reply is an error after which libraries send commands again. */

@@ -95,8 +95,8 @@ final class CommandDispatcher {
           database = Arguments.database(command.words.get(1));
           queue.answer(command, Reply.OK);
         }
-        case FLUSH_DATABASE -> flush(command, false);
-        case FLUSH_ALL_DATABASES -> flush(command, true);
+        case FLUSH_DATABASE -> flush(command, spec, false);
+        case FLUSH_ALL_DATABASES -> flush(command, spec, true);
         default -> run(command, invocation(command, spec), mayBypassLanes);
       }
     } catch (CommandError e) {
@@ -106,7 +106,15 @@ final class CommandDispatcher {
     }
   }
 
+  private void checkMassDeletion(CommandSpec spec) {
+    if (spec.has(CommandFlag.MASS_DELETION) && !rights.get().mayMassDelete()) {
+      peer.denied(RedisKeys.prefix(database()), true);
+      throw new CommandError(EngineErrors.massDeletionDenied(spec.name()));
+    }
+  }
+
   private Invocation invocation(PendingCommand command, CommandSpec spec) {
+    checkMassDeletion(spec);
     int maxValueBytes = context.maxValueBytes().getAsInt();
     Invocation call = Invocation.of(spec, command.words, database(), rights.get(), maxValueBytes);
     ByteString forbidden = call.forbiddenKey();
@@ -187,7 +195,8 @@ final class CommandDispatcher {
         reply -> queue.answer(command, reply, CommandOutcome.ANSWERED.unlessTransient(reply)));
   }
 
-  private void flush(PendingCommand command, boolean allDatabases) {
+  private void flush(PendingCommand command, CommandSpec spec, boolean allDatabases) {
+    checkMassDeletion(spec);
     List<KeyInterval> ranges = new ArrayList<>();
     for (int number : Arguments.flushedDatabases(allDatabases, command.words, database)) {
       KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
@@ -196,6 +205,13 @@ final class CommandDispatcher {
         throw new CommandError(EngineErrors.NO_PERMISSION);
       }
       ranges.add(range);
+    }
+    if (!rights.get().auditMassDeletion(Arguments.describeFlush(allDatabases, database))) {
+      answerLater(
+          command,
+          CompletableFuture.completedFuture(
+              Reply.error("TRYAGAIN the audit log cannot be written")));
+      return;
     }
     queue.pipeline.noteUseOfKeys();
     answerLater(command, context.askEngine(() -> context.listing().delete(ranges)));

@@ -79,6 +79,16 @@ public interface CommandContext extends KeyView {
   /** The same for a command that reveals such a key. */
   void requireInternalRead(ByteString key);
 
+  /**
+   * Checks that the caller may flush. Call it before the command deletes anything.
+   *
+   * @throws CommandError {@code NOPERM} if a role of the caller is denied mass deletion
+   */
+  void requireMassDeletion(String command);
+
+  /** Logs a flush before this run commits. A run that is discarded logs nothing. */
+  void auditMassDeletion(String operation);
+
   /** See {@link KeyRights#user}. */
   String user();
 

@@ -47,6 +47,16 @@ public interface KeyRights {
     return true;
   }
 
+  /** Whether the caller may flush the databases and libraries that it may write. */
+  default boolean mayMassDelete() {
+    return true;
+  }
+
+  /** Logs a flush before it takes effect. Returns false as {@link #audit} does. */
+  default boolean auditMassDeletion(String operation) {
+    return true;
+  }
+
   boolean mayRead(ByteString key);
 
   boolean mayRead(KeyInterval keys);

@@ -52,7 +52,8 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       String name,
       @Nullable RoleLevel level,
       @Setting List<String> read,
-      @Setting List<String> write) {}
+      @Setting List<String> write,
+      @Setting("false") boolean denyMassDeletion) {}
 
   AccessTable toTable() {
     AccessTable.Builder table = AccessTable.newBuilder().setEnabled(true);
@@ -75,7 +76,8 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   }
 
   private static Role role(RoleEntry entry) {
-    Role.Builder role = Role.newBuilder().setName(entry.name);
+    Role.Builder role =
+        Role.newBuilder().setName(entry.name).setDenyMassDeletion(entry.denyMassDeletion);
     if (entry.level != null) {
       role.setLevel(entry.level.level);
     }

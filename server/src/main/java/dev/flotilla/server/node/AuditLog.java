@@ -50,6 +50,8 @@ final class AuditLog implements Consumer<NodeEvent> {
     if (event.getKind() == EventKind.EVENT_KIND_ADMIN) {
       document.put("caller", event.getCaller());
       document.put("result", event.getResult());
+    } else if (event.getKind() == EventKind.EVENT_KIND_MASS_DELETION) {
+      document.put("caller", event.getCaller());
     }
     return document;
   }

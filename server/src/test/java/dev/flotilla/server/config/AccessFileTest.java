@@ -63,4 +63,11 @@ final class AccessFileTest {
       assertThat(permissions(access.current()).includes(Level.OPERATE)).isTrue();
     }
   }
+
+  @Test
+  void aRoleMayMassDeleteUnlessTheFileDeniesIt() {
+    String denying = GOOD.replace("level: observe", "level: observe, deny-mass-deletion: true");
+    assertThat(permissions(AccessFile.parse(temp, GOOD)).mayMassDelete()).isTrue();
+    assertThat(permissions(AccessFile.parse(temp, denying)).mayMassDelete()).isFalse();
+  }
 }

@@ -26,6 +26,9 @@ import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.ExitCode;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -172,6 +176,40 @@ final class ClientWithTokenTest {
             assertThat(cluster.audit)
                 .anyMatch(line -> line.matches(".*\"denied\".*ann@.*shopping.*"))
                 .anyMatch(line -> line.matches(".*\"operation\".*ann@.*shop/audited.*")));
+  }
+
+  @Test
+  void aRoleCanBeDeniedDeletesByPrefix() {
+    ann.put("shop/kept/1", "a");
+    var table = GuardedCluster.table();
+    table.getRolesBuilder(0).setDenyMassDeletion(true);
+    cluster.enforce(table);
+
+    assertDenied("a role of ann is denied mass deletion", () -> ann.deletePrefix("shop/kept/"));
+    assertThat(ann.get("shop/kept/1")).isPresent();
+  }
+
+  @Test
+  void deletesByPrefixAreEventsAtAnotherBalancer() throws Exception {
+    bob.deletePrefix("shop/gone/");
+    cluster.direct.deletePrefix("shop/gone/");
+
+    HttpRequest events =
+        HttpRequest.newBuilder(URI.create(cluster.url() + "/api/events"))
+            .header("Authorization", "Bearer admin")
+            .build();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      for (String caller : List.of("bob@127.0.0.1", "127.0.0.1")) {
+        try (Stream<String> lines = http.send(events, HttpResponse.BodyHandlers.ofLines()).body()) {
+          String event =
+              lines
+                  .filter(line -> line.contains("Z " + caller + " began a delete by prefix"))
+                  .findFirst()
+                  .orElseThrow();
+          assertThat(event).contains("mass-deletion").doesNotContain("shop/");
+        }
+      }
+    }
   }
 
   @Test

@@ -62,7 +62,7 @@ record DashboardPages(ChromeDriver browser, String balancer) {
     // For the tests of the keyboard and a narrow window.
     press("[data-view=keys]", "Page 1 has 25 keys");
     window().open("access");
-    assertThat(window().rows("#roles-table tr")).contains("shop|–|" + MARKUP + "*|–");
+    assertThat(window().rows("#roles-table tr")).contains("shop|–|" + MARKUP + "*|–|–");
     assertThat(browser.findElement(By.id("rights")).getText()).contains("Access control is off");
     assertThat(window().rows("#users-table tr")).contains("ann|shop|1|no|–");
     window().picture("7-users");

@@ -47,6 +47,9 @@ final class NodeMethods {
           Map.entry(AdminGrpc.getTransferLeadershipMethod(), Set.of(Role.BALANCER, Role.ADMIN)),
           Map.entry(
               AdminGrpc.getChangeMembersMethod(), Set.of(Role.NODE, Role.BALANCER, Role.ADMIN)),
+          Map.entry(
+              AdminGrpc.getRecordDeletionMethod(),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT)),
           Map.entry(AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN)),
           Map.entry(AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN)));
 

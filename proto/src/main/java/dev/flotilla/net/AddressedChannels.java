@@ -1,7 +1,5 @@
-package dev.flotilla.control.cluster;
+package dev.flotilla.net;
 
-import dev.flotilla.net.Network;
-import dev.flotilla.net.NodeAddress;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -35,7 +33,7 @@ public final class AddressedChannels implements AutoCloseable {
     try {
       return channels.computeIfAbsent(
           address,
-          _ -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
+          unused -> network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build());
     } catch (IllegalArgumentException e) {
       throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException();
     }
