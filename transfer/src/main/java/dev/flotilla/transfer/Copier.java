@@ -40,11 +40,9 @@ public final class Copier {
   }
 
   private void write(SourceKey key, KeyTarget target) {
-    SourceKey.Value counted = receiver -> key.value().read(receiver.andThen(_ -> countElement()));
+
     try {
-      target.write(
-          new SourceKey(
-              key.name(), key.type(), key.expiresAtMillis(), key.revision(), key.line(), counted));
+      target.write(key.observed(_ -> countElement()));
       progress.update(++keys, source.fractionRead());
     } catch (AbandonedValueException e) {
       // The source has reported the key, or returns it again.

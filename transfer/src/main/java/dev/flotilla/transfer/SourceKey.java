@@ -38,6 +38,17 @@ public record SourceKey(
     }
   }
 
+  /** Returns this key with a value that also shows each element to an observer as it is read. */
+  public SourceKey observed(Consumer<Element> observer) {
+    return new SourceKey(
+        name,
+        type,
+        expiresAtMillis,
+        revision,
+        line,
+        elements -> value.read(elements.andThen(observer)));
+  }
+
   /** Names the key for a message, as a Redis client knows it if it is in a Redis database. */
   public String describe() {
     int database = RedisKeys.databaseOf(name);

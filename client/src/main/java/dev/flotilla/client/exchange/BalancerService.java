@@ -24,6 +24,7 @@ import dev.flotilla.proto.exchange.v1.Describe;
 import dev.flotilla.proto.exchange.v1.ExchangeHeader;
 import dev.flotilla.proto.exchange.v1.WatchKeys;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
@@ -62,6 +63,8 @@ public final class BalancerService implements KvService, MvccService {
   /** It only chooses a call's queue and names the groups, so it may be old. */
   private volatile @Nullable Layout layout;
 
+  private volatile boolean watchesNames;
+
   public BalancerService(Balancers balancers, TaskLoop loop, RouterEvents events) {
     this.balancers = balancers;
     this.loop = loop;
@@ -78,6 +81,8 @@ public final class BalancerService implements KvService, MvccService {
           }
           Layout described = Layout.of(answer.getDescription().getLayout());
           layout = described;
+          watchesNames =
+              answer.getDescription().getWatchesNames() && described.level() >= Levels.V0_6;
           header.set(
               ExchangeHeader.newBuilder()
                   .setClusterId(described.clusterId())
@@ -180,6 +185,17 @@ public final class BalancerService implements KvService, MvccService {
     return watch(keys, from, null, listener);
   }
 
+  /** Returns whether {@link #watchNames} also reports a change of only a key's expiry. */
+  public boolean watchesExpiry() {
+    return watchesNames;
+  }
+
+  /** Starts a watch whose events may lack their values. */
+  public RemoteWatch watchNames(
+      KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
+    return watch(keys, from, awaited, watchesNames, listener);
+  }
+
   /**
    * @param awaited see {@link KeyWatch#reportAt}
    */
@@ -188,11 +204,21 @@ public final class BalancerService implements KvService, MvccService {
       WatchPosition from,
       @Nullable WatchPosition awaited,
       KeyWatch.Listener listener) {
+    return watch(keys, from, awaited, false, listener);
+  }
+
+  private RemoteWatch watch(
+      KeyInterval keys,
+      WatchPosition from,
+      @Nullable WatchPosition awaited,
+      boolean namesOnly,
+      KeyWatch.Listener listener) {
     WatchKeys.Builder watch =
         WatchKeys.newBuilder()
             .setRange(CallFormat.range(keys))
             .setPosition(from.toString())
             .setAwaitedPosition(awaited == null ? "" : awaited.toString())
+            .setNamesOnly(namesOnly)
             .setKnowsTypes(true);
     RemoteWatch remote = new RemoteWatch(balancers, loop.environment().timer(), listener);
     remote.start(

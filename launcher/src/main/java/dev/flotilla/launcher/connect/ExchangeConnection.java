@@ -80,13 +80,18 @@ public final class ExchangeConnection implements AutoCloseable {
   }
 
   /**
-   * Watches sharded keys, and returns what ends the watch.
+   * Watches the names of sharded keys, and returns what ends the watch.
    *
    * @param awaited see {@link KeyWatch#reportAt}
    */
   public synchronized Runnable watch(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
-    return service().watch(keys, from, awaited, listener)::close;
+    return service().watchNames(keys, from, awaited, listener)::close;
+  }
+
+  /** Returns whether a watch also reports a change of only a key's expiry. */
+  public synchronized boolean watchesExpiry() {
+    return service().watchesExpiry();
   }
 
   private BalancerService service() {

@@ -17,6 +17,7 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonTarget;
+import dev.flotilla.transfer.live.OwnChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +41,8 @@ import picocli.CommandLine.Parameters;
       "It is complete only if the exit code is 0.",
       "",
       "With --redis: copies the keys of the Redis port with their expiry, then copies again those",
-      "that change. Stop the writers and press Ctrl-C: it compares both sides, and names each key",
-      "that it could not copy. Then its exit code is 1."
+      "that change, and compares both sides. When it says so, stop the writers and press Ctrl-C: it",
+      "compares the latest changes, and names each key that it could not copy. Then its exit code is 1."
     },
     footer = {
       "  flotilla export > all.jsonl",
@@ -92,12 +93,18 @@ public final class ExportCommand implements Callable<Integer> {
               options.bulk(client),
               KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)),
               isRdb ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
-              () -> 0,
+              new KeyCountEstimate(options.client(), prefix),
               report),
           isRdb
               ? new RdbTarget(terminal.out(), ScratchFiles.ofSystem(), report)
               : new JsonTarget(terminal.out(), report),
           options.progress(terminal, "exported"));
+    }
+    CopyWarnings leftOut = new CopyWarnings(options.client());
+    if (prefix.isEmpty()) {
+      leftOut.etcdKeys().ifPresent(terminal::problem);
+    } else if (format == Format.RDB) {
+      leftOut.functionsOutside(prefix).ifPresent(terminal::problem);
     }
     report(report.written());
     if (report.failed() > 0) {
@@ -134,13 +141,19 @@ public final class ExportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
-      return redis.run(
-          port,
-          exchange::position,
-          exchange::watch,
-          terminal,
-          options.json(),
-          StopSignals::install);
+      int exitCode =
+          redis.run(
+              port,
+              scope ->
+                  new OwnChanges(
+                      exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
+              terminal,
+              options.json(),
+              StopSignals::install);
+      CopyWarnings leftOut = new CopyWarnings(options.client());
+      leftOut.keysOutsideRedis().ifPresent(terminal::problem);
+      leftOut.etcdKeys().ifPresent(terminal::problem);
+      return exitCode;
     }
   }
 }

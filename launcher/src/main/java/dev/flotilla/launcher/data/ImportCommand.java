@@ -56,8 +56,9 @@ import picocli.CommandLine.Parameters;
       "them. This cluster's revision is raised above the source's, and its history is compacted.",
       "",
       "With --redis: copies all keys with their expiry, then copies again those that keyspace",
-      "notifications name. Stop the writers and press Ctrl-C: it compares both sides, and names",
-      "each key that it could not copy. Then its exit code is 1. It only reads the source.",
+      "notifications name, and compares both sides. When it says so, stop the writers and press",
+      "Ctrl-C: it compares the latest changes, and names each key that it could not copy. Then its",
+      "exit code is 1. It only reads the source.",
       "Of a Redis Cluster, name any node: it finds all masters."
     },
     footer = {
@@ -78,10 +79,15 @@ public final class ImportCommand implements Callable<Integer> {
       description = "An export or an RDB file. Default, and for -: standard input.")
   private @Nullable Path file;
 
-  @Option(names = "--if-absent", description = "Leaves keys that exist as they are.")
+  @Option(
+      names = "--if-absent",
+      description = "Leaves keys that exist as they are, and names them.")
   private boolean ifAbsent;
 
-  @Option(names = "--partial", description = "Accepts a part of an export, and empty input.")
+  @Option(
+      names = "--partial",
+      description =
+          "Accepts a part of an export, empty input, and the base of an append-only folder.")
   private boolean partial;
 
   @Mixin private CopyOptions copy = new CopyOptions();
@@ -138,7 +144,10 @@ public final class ImportCommand implements Callable<Integer> {
               new SplittableRandom(new SecureRandom().nextLong()),
               ScratchFiles.ofSystem(),
               report);
-      Copier.copy(source, target, options.progress(terminal, "imported"));
+      Copier.copy(
+          source,
+          new CopyWarnings(options.client()).watchingQuotas(target, report),
+          options.progress(terminal, "imported"));
       Map<String, @Nullable Object> counts =
           Json.object(
               "written", report.written(), "kept", report.kept(), "expired", report.expired());

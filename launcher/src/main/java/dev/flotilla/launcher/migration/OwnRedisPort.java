@@ -1,7 +1,9 @@
 package dev.flotilla.launcher.migration;
 
 import dev.flotilla.launcher.exit.CommandFailure;
-import java.io.IOException;
+import dev.flotilla.transfer.resp.RedisAddress;
+import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RedisTls;
 import java.util.Map;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -28,11 +30,11 @@ public record OwnRedisPort(String url, Supplier<@Nullable SSLContext> tls, @Null
     }
     return new RedisEndpoint(
         address.password() == null ? address.withLogin("default", token) : address,
-        address.tls() ? tls.get() : null);
+        new RedisTls(address.tls() ? tls.get() : null, null, true));
   }
 
   /** Both sides usually have the port 6379, and the wrong one must never be written. */
-  static void check(RedisEndpoint port, String option) throws IOException, CopyException {
+  static void check(RedisEndpoint port, String option) {
     if (!isFlotilla(port.info())) {
       throw CommandFailure.failed(
           port + " is not a Redis port of Flotilla.",

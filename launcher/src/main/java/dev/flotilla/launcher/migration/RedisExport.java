@@ -1,14 +1,22 @@
 package dev.flotilla.launcher.migration;
 
-import dev.flotilla.client.history.KeyWatch;
-import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.CommandContext;
-import java.io.IOException;
+import dev.flotilla.transfer.live.ChangeFeed;
+import dev.flotilla.transfer.live.CopyTarget;
+import dev.flotilla.transfer.live.OwnSource;
+import dev.flotilla.transfer.live.RedisMigration;
+import dev.flotilla.transfer.live.RedisScope;
+import dev.flotilla.transfer.live.RedisShard;
+import dev.flotilla.transfer.live.ShardCopy;
+import dev.flotilla.transfer.live.SourceState;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RefusalException;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -21,22 +29,6 @@ import picocli.CommandLine.Option;
 public final class RedisExport {
   /** More than any value here has, whatever the cluster's limit was when it was written. */
   private static final int MAX_VALUE_BYTES = 8 << 20;
-
-  /** Finds the position after all changes of this cluster so far. */
-  public interface Positions {
-    WatchPosition now(KeyInterval keys) throws IOException;
-  }
-
-  /** Watches this cluster's keys. */
-  public interface Watches {
-    /**
-     * Returns what ends the watch.
-     *
-     * @param awaited see {@link KeyWatch#reportAt}
-     */
-    Runnable open(
-        KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener);
-  }
 
   @Option(
       names = "--redis",
@@ -73,6 +65,11 @@ public final class RedisExport {
       description = "Also deletes Redis's keys with the prefix that this cluster does not have.")
   private boolean prune;
 
+  @Option(
+      names = "--compare-all",
+      description = "Compares all keys after the writers stop, and not only the latest changes.")
+  private boolean comparesAll;
+
   public boolean hasTarget() {
     return url != null;
   }
@@ -84,6 +81,7 @@ public final class RedisExport {
         || once
         || overwrite
         || prune
+        || comparesAll
         || login.isGiven();
   }
 
@@ -99,15 +97,17 @@ public final class RedisExport {
    */
   public int run(
       OwnRedisPort port,
-      Positions positions,
-      Watches watches,
+      Function<RedisScope, ChangeFeed> changes,
       Terminal terminal,
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
+    TerminalHost host = new TerminalHost(terminal, json, signals);
     try (RedisEndpoint named = login.endpoint(Objects.requireNonNull(url));
         RedisEndpoint source = port.endpoint("--from");
-        RedisMigration migration = new RedisMigration(overwrite, prune, terminal, json)) {
+        RedisMigration migration =
+            new RedisMigration(
+                new RedisMigration.Settings(overwrite, prune, once, comparesAll), host)) {
       Integer database = named.address().database();
       if (database != null && database >= CommandContext.DATABASES) {
         throw CommandFailure.usage(
@@ -118,16 +118,13 @@ public final class RedisExport {
       for (RedisShard part : RedisShard.all(named, named.info(), "Give it all its slots first.")) {
         RedisScope scope = new RedisScope(database, prefix, part.slots());
         migration.add(
-            new RedisCopy(
-                new OwnSource(source, scope),
-                OwnSource.STATE,
-                target(part.server()),
-                terminal::problem),
-            new OwnChanges(positions, watches, scope));
+            new ShardCopy(
+                new OwnSource(source, scope), OwnSource.STATE, target(part.server()), host),
+            changes.apply(scope));
       }
-      return migration.run(once ? null : signals);
-    } catch (IOException | CopyException e) {
-      throw RedisLogin.failure(e, RedisExport::advice);
+      return host.run(migration);
+    } catch (OutageException | RefusalException e) {
+      throw login.failure(e, RedisExport::advice);
     }
   }
 
@@ -138,7 +135,7 @@ public final class RedisExport {
     return failure.contains("cannot be watched") ? "Name the cluster with --cluster." : "";
   }
 
-  private static CopyTarget target(RedisEndpoint server) throws IOException, CopyException {
+  private static CopyTarget target(RedisEndpoint server) {
     server.expectStringsOf(MAX_VALUE_BYTES);
     SourceState state = new SourceState(server.info(), 0);
     // It may be this very cluster, and a copy deletes each collection before it writes it.

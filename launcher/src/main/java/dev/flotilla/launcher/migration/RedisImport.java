@@ -5,7 +5,19 @@ import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
-import java.io.IOException;
+import dev.flotilla.transfer.live.ChangeFeed;
+import dev.flotilla.transfer.live.CopyTarget;
+import dev.flotilla.transfer.live.RedisChanges;
+import dev.flotilla.transfer.live.RedisMigration;
+import dev.flotilla.transfer.live.RedisScope;
+import dev.flotilla.transfer.live.RedisShard;
+import dev.flotilla.transfer.live.RedisSource;
+import dev.flotilla.transfer.live.ShardCopy;
+import dev.flotilla.transfer.live.SourceState;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RedisReplies;
+import dev.flotilla.transfer.resp.RefusalException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -40,12 +52,23 @@ public final class RedisImport {
       description = "Copies a Redis into databases that have keys, and replaces those of one name.")
   private boolean overwrite;
 
+  @Option(
+      names = "--compare-all",
+      description = "Compares all keys after the writers stop, and not only the latest changes.")
+  private boolean comparesAll;
+
+  @Option(
+      names = "--redis-notifies",
+      description =
+          "States that notify-keyspace-events has EA, for a Redis that refuses CONFIG GET.")
+  private boolean notifies;
+
   public boolean hasSource() {
     return url != null;
   }
 
   public boolean isGiven() {
-    return shard || overwrite || url != null || login.isGiven();
+    return shard || comparesAll || notifies || overwrite || url != null || login.isGiven();
   }
 
   /**
@@ -60,9 +83,14 @@ public final class RedisImport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
+    TerminalHost host = new TerminalHost(terminal, json, signals);
     try (RedisEndpoint named = login.endpoint(Objects.requireNonNull(url));
         RedisEndpoint port = into.endpoint("--to");
-        RedisMigration migration = new RedisMigration(overwrite, options.prune(), terminal, json)) {
+        RedisMigration migration =
+            new RedisMigration(
+                new RedisMigration.Settings(
+                    overwrite, options.prune(), options.once(), comparesAll),
+                host)) {
       CopyTarget target = target(port);
       named.expectStringsOf(target.maxValueBytes());
       Map<String, String> info = named.info();
@@ -77,15 +105,15 @@ public final class RedisImport {
         RedisScope scope =
             new RedisScope(named.address().database(), options.prefix(), part.slots());
         migration.add(
-            new RedisCopy(new RedisSource(source, scope), first, target, terminal::problem),
-            options.once() ? ChangeFeed.NONE : new RedisChanges(source, scope));
+            new ShardCopy(new RedisSource(source, scope), first, target.withOwnConnection(), host),
+            options.once() ? ChangeFeed.NONE : new RedisChanges(source, scope, notifies));
         if (!options.once()) {
-          checkNotifications(source, terminal);
+          checkNotifications(source);
         }
       }
-      return migration.run(options.once() ? null : signals);
-    } catch (IOException | CopyException e) {
-      throw RedisLogin.failure(e, RedisImport::advice);
+      return host.run(migration);
+    } catch (OutageException | RefusalException e) {
+      throw login.failure(e, RedisImport::advice);
     }
   }
 
@@ -101,7 +129,7 @@ public final class RedisImport {
         : "";
   }
 
-  private static CopyTarget target(RedisEndpoint port) throws IOException, CopyException {
+  private static CopyTarget target(RedisEndpoint port) {
     OwnRedisPort.check(port, "--to");
     Reply limit = port.in(0).call("CONFIG", "GET", "proto-max-bulk-len");
     int maxValueBytes = Integer.parseInt(RedisReplies.text(RedisReplies.item(limit, 1)));
@@ -109,8 +137,7 @@ public final class RedisImport {
     return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, true);
   }
 
-  private List<RedisShard> shards(RedisEndpoint named, Map<String, String> info)
-      throws IOException, CopyException {
+  private List<RedisShard> shards(RedisEndpoint named, Map<String, String> info) {
     if (OwnRedisPort.isFlotilla(info)) {
       throw CommandFailure.failed(
           named + " is a Redis port of Flotilla.", "Copy its keys with flotilla export.");
@@ -128,14 +155,9 @@ public final class RedisImport {
     return List.of(new RedisShard(named, slots));
   }
 
-  private static void checkNotifications(RedisEndpoint source, Terminal terminal)
-      throws IOException, CopyException {
+  private static void checkNotifications(RedisEndpoint source) {
     String flags = source.setting("notify-keyspace-events");
-    if (flags == null) {
-      terminal.problem(
-          "warning: %s does not tell whether it sends keyspace notifications. Without them, changes are copied only after Ctrl-C."
-              .formatted(source));
-    } else if (!RedisChanges.areReported(flags)) {
+    if (flags != null && !RedisChanges.areReported(flags)) {
       throw CommandFailure.failed(
           "%s does not report its changes: notify-keyspace-events is \"%s\"."
               .formatted(source, flags),

@@ -74,4 +74,16 @@ final class FullTargetTest {
         .atMost(CopyRig.PATIENCE)
         .until(() -> here.call("CONFIG GET maxmemory-policy").contains(policy));
   }
+
+  @Test
+  void aFileThatOverfillsAnEvictingQuotaIsNoSuccess() throws IOException {
+    RedisProcess redis = rig.redis();
+    RespSocket source = rig.connect(redis);
+    script(source, FILL);
+    CopyRig.write(source, "SAVE");
+    setQuota("allkeys-lru", "quota", "set", "redis/0/", "--bytes", "1MiB", "--evict", "--yes");
+
+    assertThat(rig.run(ExitCode.FAILED, "import", "" + redis.dump).err())
+        .contains("the quota of redis/0/ is full, and evicts");
+  }
 }

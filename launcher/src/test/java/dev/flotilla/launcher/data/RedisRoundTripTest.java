@@ -30,6 +30,7 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
+import dev.flotilla.transfer.live.OwnChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -442,7 +443,14 @@ final class RedisRoundTripTest {
       CommandRun run =
           following(
               (port, terminal, signals) ->
-                  command.run(port, exchange::position, exchange::watch, terminal, false, signals),
+                  command.run(
+                      port,
+                      scope ->
+                          new OwnChanges(
+                              exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
+                      terminal,
+                      false,
+                      signals),
               () -> {
                 write(here, "DEL \u00ac\u00ed", "RENAME old new", "LPOP jobs", "RPUSH jobs c");
                 write(here, "XGROUP CREATE log g 0", "XREADGROUP GROUP g ann STREAMS log >");
@@ -476,7 +484,7 @@ final class RedisRoundTripTest {
     OwnRedisPort port = new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
     CommandRun run = new CommandRun();
     try (ExchangeConnection exchange = exchange()) {
-      RedisExport.Watches late =
+      OwnChanges.Watches late =
           (keys, from, awaited, listener) -> {
             if (!from.equals(awaited)) {
               return exchange.watch(keys, from, awaited, listener);
@@ -484,7 +492,13 @@ final class RedisRoundTripTest {
             assertThatCode(() -> write(here, writes.split(",", -1))).doesNotThrowAnyException();
             return () -> {};
           };
-      assertThat(command.run(port, exchange::position, late, run.terminal, false, StopSignals::new))
+      assertThat(
+              command.run(
+                  port,
+                  scope -> new OwnChanges(exchange::position, late, true, scope),
+                  run.terminal,
+                  false,
+                  StopSignals::new))
           .as(run::err)
           .isEqualTo(exitCode);
     }
@@ -526,5 +540,18 @@ final class RedisRoundTripTest {
         .contains("Equal: 3 keys compared, 1 deleted there.");
     assertThat(nodes.getFirst().call("KEYS *")).isEqualTo("*1 $6 {bar}x");
     assertThat(nodes.getLast().call("GET {foo}y")).isEqualTo("$1 5");
+  }
+
+  @Test
+  void bothDirectionsNameTheDatabasesThatStayBehind() throws IOException {
+    write(source, "SET page 1", "SELECT 1", "RPUSH queue job", "SELECT 18", "SET far 1");
+    write(here, "SELECT 2", "MSET a 1 b 2");
+
+    assertThat(rig.run(DONE, "import", "--redis", redis.url() + "/0", "--once").err())
+        .contains("database 1 has 1 keys, which stay behind", "database 18")
+        .doesNotContain("database 0");
+    rig.run(DONE, "set", "config/colour", "green");
+    assertThat(rig.run(DONE, "export", "--redis", rig.redis().url() + "/0", "--once").err())
+        .contains("database 2 has 2 keys, which stay behind", "keys outside redis/");
   }
 }

@@ -8,10 +8,19 @@ import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.slot.Slots;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
+import dev.flotilla.transfer.resp.RedisAddress;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisTls;
+import dev.flotilla.transfer.resp.RespKey;
+import dev.flotilla.transfer.resp.RespTarget;
+import dev.flotilla.transfer.resp.RespWriter;
+import dev.flotilla.transfer.resp.TargetClock;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -210,7 +219,6 @@ final class RedisImportTest {
             "not copied: kkkk");
     assertThat(target.call("EXISTS huge tail jobs")).isEqualTo(":0");
     assertSame("GET fine");
-    assertThat(CopiedType.named("ReJSON-RL")).isEmpty();
   }
 
   @Test
@@ -309,6 +317,15 @@ final class RedisImportTest {
 
     assertThat(target.call("DBSIZE")).isEqualTo(":0");
     assertSame("SELECT 2", "GET two");
+
+    String login = url.formatted("ann:s3cret%40");
+    String otherName = "--redis-tls-name=cache.example";
+    assertThat(copy(ExitCode.FAILED, login, "--once", trust, otherName).err())
+        .contains("--redis-any-name")
+        .doesNotContain("use rediss://");
+    copy(ExitCode.DONE, login, "--once", "--prune", trust, otherName, "--redis-any-name");
+    copy(ExitCode.USAGE, login, "--once", "--prune", "--redis-any-name");
+    copy(ExitCode.DONE, login, "--once", "--prune", "--redis-insecure");
   }
 
   @Test
@@ -327,7 +344,7 @@ final class RedisImportTest {
         RespSocket node = master.connect()) {
       for (String key : List.of("foo", "bar", "{bar}x", "{}bar", "}{a}{b}", "{open")) {
         assertThat(node.call("CLUSTER KEYSLOT " + key))
-            .isEqualTo(":" + RedisScope.slot(ByteString.copyFromUtf8(key)));
+            .isEqualTo(":" + Slots.of(ByteString.copyFromUtf8(key)));
       }
       node.call("CLUSTER ADDSLOTSRANGE 0 8000");
       Awaitility.await().atMost(PATIENCE).until(() -> node.call("SET bar 1"), "+OK"::equals);
@@ -344,12 +361,15 @@ final class RedisImportTest {
   @Test
   void aStreamThatGrowsWhileItIsReadIsCopiedAsItWas() throws Exception {
     script("for i = 1, 150 do redis.call('xadd', 'events', '1-' .. i, 'n', i) end");
-    try (RedisLink from = new RedisLink(RedisAddress.parse("", redis.url()), null, 100);
+    try (RedisLink from =
+            new RedisLink(RedisAddress.parse("", redis.url()), RedisTls.DEFAULT, 100);
         RedisLink into =
-            new RedisLink(RedisAddress.parse("", "redis://127.0.0.1:" + port), null, 100)) {
-      List<ScannedKey> keys = ScannedKey.open(from, RedisLink.command("events"));
+            new RedisLink(
+                RedisAddress.parse("", "redis://127.0.0.1:" + port), RedisTls.DEFAULT, 100)) {
+      TargetClock clock = new TargetClock(Reply.NULL, () -> 0, 1);
+      List<RespKey> keys = RespKey.open(from, RedisLink.command("events"), clock);
       write("XADD events 2-0 n late");
-      assertThat(RedisWrites.copy(keys, into, 100)).isEmpty();
+      assertThat(RespTarget.copy(0, keys, new RespWriter(into, 100, true, clock))).isEmpty();
     }
     assertThat(target.call("XLEN events")).isEqualTo(":150");
   }

@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisAddress;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisTls;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -93,7 +97,8 @@ final class RedisProxy implements AutoCloseable {
 
   private void serve(Socket client) {
     try (client;
-        RedisLink redis = new RedisLink(RedisAddress.parse("", upstream), null, 1 << 20)) {
+        RedisLink redis =
+            new RedisLink(RedisAddress.parse("", upstream), RedisTls.DEFAULT, 1 << 20)) {
       client.setTcpNoDelay(true);
       BufferedReader in =
           new BufferedReader(new InputStreamReader(client.getInputStream(), ISO_8859_1));
@@ -111,7 +116,7 @@ final class RedisProxy implements AutoCloseable {
         Reply reply = rules.getOrDefault(command.getFirst(), (_, _) -> real).answer(command, real);
         client.getOutputStream().write(encode(reply).getBytes(ISO_8859_1));
       }
-    } catch (IOException e) {
+    } catch (IOException | OutageException e) {
       // The copy sees a closed connection.
     }
   }

@@ -14,6 +14,7 @@ import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
+import dev.flotilla.transfer.resp.RedisAddress;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -44,6 +46,7 @@ final class RedisSourceTest {
   @TempDir private static Path temp;
   private static InJvmCluster cluster;
   private static int port;
+  private static Path clusterFile;
 
   private final List<AutoCloseable> opened = new ArrayList<>();
   private RedisProcess redis;
@@ -54,7 +57,9 @@ final class RedisSourceTest {
   @BeforeAll
   static void startCluster() throws IOException, InterruptedException {
     assumeTrue(StartScript.isOnPath("redis-server"), "redis-server is not installed");
-    var config = ClusterBuilder.in(temp).nodes(1).group("g1", "n1").redisPort().write();
+    ClusterBuilder builder = ClusterBuilder.in(temp).nodes(1).group("g1", "n1").redisPort();
+    var config = builder.write();
+    clusterFile = builder.file();
     port = config.balancer().redis().listen().port();
     cluster = ClusterBuilder.inThisJvm(config).awaitReady();
   }
@@ -436,5 +441,91 @@ final class RedisSourceTest {
     proxy.on("FT._LIST", (_, _) -> Reply.array(List.of(bulk("products"))));
 
     assertThat(copy(FAILED, proxy.url()).err()).contains("not copied: the search index products");
+  }
+
+  @Test
+  void aModulesTypeIsNamed() throws IOException {
+    write(source, "SET document 1");
+    proxy.on("TYPE", (_, _) -> bulk("ReJSON-RL"));
+
+    assertThat(copy(FAILED, proxy.url()).err())
+        .contains("document in database 0: it has the type ReJSON-RL");
+  }
+
+  @Test
+  void anEntryThatXnackHasReturnedCanBeClaimedAtOnce() throws IOException {
+    write(
+        source,
+        "XADD jobs 1-0 n 1",
+        "XGROUP CREATE jobs g 0",
+        "XREADGROUP GROUP g ann STREAMS jobs >");
+    // Redis 8.8 shows such an entry without a consumer and an idle time.
+    proxy.on(
+        "XPENDING",
+        (_, _) ->
+            Reply.array(
+                List.of(
+                    Reply.array(
+                        List.of(bulk("1-0"), bulk(""), Reply.integer(-1), Reply.integer(1))))));
+
+    copy(DONE, proxy.url());
+
+    assertThat(target.call("XCLAIM jobs g bob 3600000 1-0 JUSTID")).isEqualTo("*1 $3 1-0");
+  }
+
+  private CommandRun export(int exitCode) {
+    CommandRun run = new CommandRun();
+    assertThat(
+            run.run(
+                "export",
+                "--redis",
+                proxy.url(),
+                "--once",
+                "--prune",
+                "--cluster",
+                "" + clusterFile))
+        .as(() -> run.out() + run.err())
+        .isEqualTo(exitCode);
+    return run;
+  }
+
+  @Test
+  void theEntriesThatAGroupHasReadAreCopiedAndCompared() throws IOException {
+    write(
+        target,
+        "XADD jobs 1-0 n 1",
+        "XADD jobs 2-0 n 2",
+        "XADD jobs 3-0 n 3",
+        "XGROUP CREATE jobs g 2-0 ENTRIESREAD 2");
+    AtomicBoolean alwaysCaps = new AtomicBoolean();
+    // Redis 8.8 caps the counter at the entries added so far.
+    proxy.on(
+        "XGROUP",
+        (_, real) -> {
+          if (alwaysCaps.get() || source.call("XLEN jobs").equals(":0")) {
+            source.call("XGROUP SETID jobs g 2-0 ENTRIESREAD 0");
+          }
+          return real;
+        });
+
+    export(DONE);
+    assertThat(source.call("XINFO GROUPS jobs")).contains("entries-read :2 $3 lag :1");
+
+    alwaysCaps.set(true);
+    assertThat(export(FAILED).err()).contains("not copied: jobs");
+  }
+
+  @Test
+  void aTargetThatEvictsIsNotTakenForAWriter() throws IOException {
+    write(target, "MSET a 1 b 2");
+    proxy.editInfo(info -> info.replace("evicted_keys:0", "evicted_keys:9"));
+    proxy.on(
+        "SET",
+        (command, real) -> {
+          source.call(command.get(1).equals("a") ? "DEL b" : "DEL a");
+          return real;
+        });
+
+    assertThat(export(FAILED).err()).contains("may have evicted").doesNotContain("still written");
   }
 }

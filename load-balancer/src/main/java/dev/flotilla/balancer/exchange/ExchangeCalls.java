@@ -103,7 +103,10 @@ record ExchangeCalls(
   private Answer.Builder describe(Permit permit) {
     return Answer.newBuilder()
         .setDescription(
-            Description.newBuilder().setLayout(service.layout().toProto()).setUser(user(permit)));
+            Description.newBuilder()
+                .setLayout(service.layout().toProto())
+                .setUser(user(permit))
+                .setWatchesNames(true));
   }
 
   private CompletableFuture<Answer.Builder> execute(

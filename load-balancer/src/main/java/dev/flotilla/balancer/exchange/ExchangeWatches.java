@@ -10,6 +10,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.exchange.CallFormat;
+import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.WatchPosition;
@@ -77,7 +78,10 @@ record ExchangeWatches(KeyFeeds feeds) {
     } else if (!request.permit().countAs(RequestKind.WAITING)) {
       throw HttpProblem.overloaded("too many watches are open");
     } else {
-      KeyWatch watch = feeds.watch(keys, Optional.of(from), updates);
+      KeyWatch watch =
+          call.getNamesOnly()
+              ? feeds.watch(keys, Optional.of(from), EventFilter.NOTES, updates)
+              : feeds.watch(keys, Optional.of(from), updates);
       body.onReady(watch::resume);
       request.onHangUp(watch::close);
       watch.start();
@@ -153,7 +157,13 @@ record ExchangeWatches(KeyFeeds feeds) {
           return;
         }
       }
-      write(update(changes, position));
+      // Notes are the Redis port's own, and may hold what the caller has no right to.
+      write(
+          update(
+              changes.stream()
+                  .map(change -> change.hasNote() ? change.toBuilder().clearNote().build() : change)
+                  .toList(),
+              position));
     }
 
     @Override

@@ -1,0 +1,132 @@
+package dev.flotilla.launcher.data;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.cluster.StoredLibraries;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import tools.jackson.databind.JsonNode;
+
+/** Tells what an export leaves in the cluster, and what a cluster may not keep of an import. */
+final class CopyWarnings {
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private final HttpApi balancer;
+
+  CopyWarnings(HttpApi balancer) {
+    this.balancer = balancer.within(TIMEOUT);
+  }
+
+  Optional<String> etcdKeys() {
+    return hasKeys("/api/keyspace/keys" + HttpApi.query("limit", 1))
+        ? Optional.of(
+            "note: the separate keyspace of etcd's clients has keys, which are not exported.")
+        : Optional.empty();
+  }
+
+  Optional<String> keysOutsideRedis() {
+    return hasKeys("/v1/kv" + HttpApi.query("end", "redis/", "limit", 1))
+            || hasKeys("/v1/kv" + HttpApi.query("start", "redis0", "limit", 1))
+        ? Optional.of("warning: the keys outside redis/ stay behind. Export them as JSON lines.")
+        : Optional.empty();
+  }
+
+  Optional<String> functionsOutside(String prefix) {
+    String key = StoredLibraries.KEY.toStringUtf8();
+    return !key.startsWith(prefix) && hasKeys("/v1/kv" + HttpApi.query("prefix", key, "limit", 1))
+        ? Optional.of("warning: functions are exported only without a PREFIX.")
+        : Optional.empty();
+  }
+
+  /** Wraps a target, so that it reports the evicting quotas under which it has written keys. */
+  KeyTarget watchingQuotas(KeyTarget target, CopyReport report) {
+    Map<ByteString, JsonNode> quotas = evictingQuotas();
+    return quotas.isEmpty() ? target : new QuotaWatch(target, quotas, report);
+  }
+
+  private Map<ByteString, JsonNode> evictingQuotas() {
+    Map<ByteString, JsonNode> quotas = new LinkedHashMap<>();
+    for (JsonNode quota : get("/api/quotas").path("quotas")) {
+      if (quota.path("evicts").asBoolean(false)) {
+        quotas.put(ByteString.copyFromUtf8(quota.path("prefix").asString("")), quota);
+      }
+    }
+    return quotas;
+  }
+
+  private boolean hasKeys(String path) {
+    return !get(path).path("keys").isEmpty();
+  }
+
+  /** The user may lack the right to ask, which must not fail the copy. */
+  private JsonNode get(String path) {
+    try {
+      return balancer.get(path);
+    } catch (CommandFailure e) {
+      return Json.MAPPER.missingNode();
+    }
+  }
+
+  private final class QuotaWatch implements KeyTarget {
+    private final KeyTarget target;
+    private final Map<ByteString, JsonNode> before;
+    private final CopyReport report;
+    private final Map<ByteString, Long> importedBytes = new LinkedHashMap<>();
+
+    QuotaWatch(KeyTarget target, Map<ByteString, JsonNode> before, CopyReport report) {
+      this.target = target;
+      this.before = before;
+      this.report = report;
+    }
+
+    @Override
+    public void write(SourceKey key) {
+      long[] bytes = {key.name().size()};
+      target.write(key.observed(element -> bytes[0] += element.bytes()));
+      before.keySet().stream()
+          .filter(key.name()::startsWith)
+          .forEach(prefix -> importedBytes.merge(prefix, bytes[0], Long::sum));
+    }
+
+    @Override
+    public void writeLibrary(ByteString code) {
+      target.writeLibrary(code);
+    }
+
+    @Override
+    public void flush() {
+      target.flush();
+    }
+
+    /** Eviction lags behind the writes, so the sizes count as well as its counter. */
+    @Override
+    public void finish() {
+      target.finish();
+      Map<ByteString, JsonNode> after = evictingQuotas();
+      importedBytes.forEach((prefix, bytes) -> {
+        JsonNode old = Objects.requireNonNull(before.get(prefix));
+        JsonNode now = after.getOrDefault(prefix, old);
+        String quota = "the quota of " + OneLine.ofBytes(prefix.toByteArray());
+        if (now.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
+            || Math.max(bytes, now.path("usedBytes").asLong(0))
+                > now.path("limitBytes").asLong(0)) {
+          report.fail(
+              "not all keys stay: "
+                  + quota
+                  + " is full, and evicts. Raise or remove it, and import again.");
+        } else {
+          report.note("warning: " + quota + " evicts, so it may not keep all of these keys.");
+        }
+      });
+    }
+  }
+}

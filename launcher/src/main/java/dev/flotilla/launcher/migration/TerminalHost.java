@@ -1,0 +1,81 @@
+package dev.flotilla.launcher.migration;
+
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.live.MigrationHost;
+import dev.flotilla.transfer.live.MigrationReport;
+import dev.flotilla.transfer.live.RedisMigration;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Runs a live copy on the command's terminal and the system's clock. */
+record TerminalHost(Terminal terminal, boolean json, Supplier<StopSignals> signals)
+    implements MigrationHost {
+  private static final Duration REDRAW_INTERVAL = Duration.ofMillis(200);
+
+  /** Returns the exit code. */
+  int run(RedisMigration migration) throws InterruptedException {
+    MigrationReport report = migration.run();
+    if (json) {
+      terminal.line(Json.text(report.document()));
+    }
+    return report.isEqual() ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  @Override
+  public void line(String text) {
+    if (!json) {
+      terminal.line(text);
+    }
+  }
+
+  @Override
+  public void prompt(String text) {
+    if (json) {
+      terminal.problem(text);
+    } else {
+      terminal.line(text);
+    }
+  }
+
+  @Override
+  public void problem(String text) {
+    terminal.problem(text);
+  }
+
+  @Override
+  public CopyProgress progress(String verb) {
+    return terminal.isInteractive() && !json
+        ? new CopyProgress(verb, this::nanoTime, REDRAW_INTERVAL, terminal::progress)
+        : new CopyProgress(verb, this::nanoTime, CopyProgress.LOG_INTERVAL, this::line);
+  }
+
+  @Override
+  public void beginWriting() {
+    terminal.whenInterrupted("Some keys may be copied. To begin again, add --overwrite.");
+  }
+
+  @Override
+  public BooleanSupplier catchStop() {
+    return signals.get()::isRequested;
+  }
+
+  @Override
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public long currentTimeMillis() {
+    return System.currentTimeMillis();
+  }
+
+  @Override
+  public void sleep(Duration time) throws InterruptedException {
+    Thread.sleep(time);
+  }
+}

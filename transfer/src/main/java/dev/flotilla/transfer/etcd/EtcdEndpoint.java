@@ -1,0 +1,207 @@
+package dev.flotilla.transfer.etcd;
+
+import dev.flotilla.proto.etcd.v3.AuthGrpc;
+import dev.flotilla.proto.etcd.v3.AuthenticateRequest;
+import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import dev.flotilla.proto.mvcc.v1.ResponseHeader;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.ssl.SslContext;
+import java.net.URI;
+import java.nio.channels.ClosedChannelException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to a store with etcd's API. It logs in, and once the store has answered, it repeats
+ * calls while the store restarts or has no leader. So all calls must be safe to repeat.
+ */
+public final class EtcdEndpoint implements AutoCloseable {
+  public static final int DEFAULT_PORT = 2_379;
+
+  /** Above etcd's largest value, and small enough for the heap of a command. */
+  private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  private static final ClientInterceptor DEADLINE =
+      new ClientInterceptor() {
+        @Override
+        public <Q, A> ClientCall<Q, A> interceptCall(
+            MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+          return next.newCall(method, options.withDeadlineAfter(CALL_TIMEOUT));
+        }
+      };
+
+  public interface Call<T> {
+    T on(Channel channel) throws StatusException;
+  }
+
+  private final URI url;
+  private final ManagedChannel channel;
+  private final Consumer<String> notes;
+  private @Nullable AuthenticateRequest password;
+  private @Nullable String token;
+  private @Nullable ResponseHeader latest;
+  private boolean hasAnswered;
+
+  /**
+   * @param tls for an https URL; null = the system's authorities are trusted
+   */
+  public EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> notes) {
+    this.url = url;
+    this.notes = notes;
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(
+                url.getHost(), url.getPort() < 0 ? DEFAULT_PORT : url.getPort())
+            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+            .keepAliveTime(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    if (!usesTls(url)) {
+      builder.usePlaintext();
+    } else if (tls != null) {
+      builder.sslContext(tls);
+    }
+    this.channel = builder.build();
+  }
+
+  public static boolean usesTls(URI url) {
+    return "https".equals(url.getScheme());
+  }
+
+  public void usePassword(String user, String secret) {
+    password = AuthenticateRequest.newBuilder().setName(user).setPassword(secret).build();
+  }
+
+  public void useToken(@Nullable String given) {
+    token = given;
+  }
+
+  /** For streams, which have no deadline and end when the member loses its leader. */
+  public Channel channel() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    if (token != null) {
+      headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    }
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /** Fails if the store is not the one that has answered before, whose keys it may lack. */
+  public RangeResponse range(RangeRequest.Builder range)
+      throws CopyException, InterruptedException {
+    RangeResponse response = call(to -> KVGrpc.newBlockingV2Stub(to).range(range.build()));
+    ResponseHeader now = response.getHeader();
+    if (latest != null
+        && (now.getClusterId() != latest.getClusterId()
+            || now.getRevision() < latest.getRevision())) {
+      throw new CopyException(url + " is now another store, or was restored from a backup");
+    }
+    latest = now;
+    return response;
+  }
+
+  public <T> T call(Call<T> call) throws CopyException, InterruptedException {
+    long began = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        logIn();
+        T answer = call.on(ClientInterceptors.intercept(channel(), DEADLINE));
+        hasAnswered = true;
+        return answer;
+      } catch (StatusException reported) {
+        StatusException e = asUnavailableIfCutOff(reported);
+        boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
+        // A wrong address fails at once, but a server that is electing a leader is worth the wait.
+        hasAnswered |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
+        if (!hasAnswered
+            || !(loginExpired || isTemporary(e.getStatus()))
+            || System.nanoTime() - began > MAX_OUTAGE.toNanos()) {
+          throw new CopyException(describe(e), e);
+        }
+        if (loginExpired) {
+          token = null;
+        } else if (attempt == 1) {
+          notes.accept(
+              "%s; trying again for up to %d minutes"
+                  .formatted(describe(e), MAX_OUTAGE.toMinutes()));
+        }
+        Thread.sleep(PAUSE);
+        channel.resetConnectBackoff();
+      }
+    }
+  }
+
+  private void logIn() throws StatusException {
+    if (password != null && token == null) {
+      Channel limited = ClientInterceptors.intercept(channel, DEADLINE);
+      token = AuthGrpc.newBlockingV2Stub(limited).authenticate(password).getToken();
+    }
+  }
+
+  /** gRPC reports a connection that ends while a request is written as UNKNOWN or INTERNAL. */
+  private static StatusException asUnavailableIfCutOff(StatusException failure) {
+    Throwable cause = failure.getCause();
+    return cause instanceof ClosedChannelException || cause instanceof Http2Exception
+        ? Status.UNAVAILABLE.withDescription("connection lost").withCause(cause).asException()
+        : failure;
+  }
+
+  private static boolean isLoginExpired(Status status) {
+    return status.getCode() == Status.Code.UNAUTHENTICATED
+        || String.valueOf(status.getDescription())
+            .matches(".*revision (of auth store|in header) is old.*");
+  }
+
+  private static boolean isTemporary(Status status) {
+    return switch (status.getCode()) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> true;
+      case RESOURCE_EXHAUSTED ->
+          String.valueOf(status.getDescription()).contains("too many requests");
+      default -> false;
+    };
+  }
+
+  private String describe(StatusException failure) {
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    String cause =
+        root instanceof StatusException || root.getMessage() == null
+            ? ""
+            : ": " + root.getMessage();
+    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("")
+        + cause
+        + " ("
+        + url
+        + ")";
+  }
+
+  @Override
+  public String toString() {
+    return url.toString();
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+}

@@ -1,0 +1,185 @@
+package dev.flotilla.transfer.etcd;
+
+import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
+import dev.flotilla.proto.etcd.v3.WatchGrpc;
+import dev.flotilla.proto.etcd.v3.WatchProgressRequest;
+import dev.flotilla.proto.etcd.v3.WatchRequest;
+import dev.flotilla.proto.etcd.v3.WatchResponse;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.proto.mvcc.v1.Event.EventType;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Copies the source's changes as they happen. */
+public final class EtcdFollower {
+  private static final int MAX_IDLE_POLLS = 10;
+
+  /** Events share a transaction until the watch is quiet for this long. */
+  private static final long LINGER_NANOS = Duration.ofMillis(20).toNanos();
+
+  /** Watches in a row that end at once, although the source answers reads. */
+  private static final int MAX_FAILED_WATCHES = 20;
+
+  private final EtcdCopy copy;
+  private @Nullable BlockingClientCall<WatchRequest, WatchResponse> watch;
+  private int failedWatches;
+  private long changes;
+
+  /** The revision of the source up to which the target has everything. */
+  private long copied;
+
+  /** The last revision whose events have all arrived. */
+  private long received;
+
+  /** Only a hint: old versions of etcd report progress before the last events. */
+  private long reportedProgress;
+
+  /**
+   * @param revision the last revision already copied
+   */
+  public EtcdFollower(EtcdCopy copy, long revision) {
+    this.copy = copy;
+    this.copied = revision;
+    this.received = revision;
+  }
+
+  public long copied() {
+    return copied;
+  }
+
+  public long changes() {
+    return changes;
+  }
+
+  /** Copies changes for the given time, or longer while a store does not answer. */
+  public void follow(Duration time) throws CopyException, InterruptedException {
+    copy.keepAhead(); // also waits for a source that restarts
+    long before = received;
+    boolean hasGap;
+    try {
+      hasGap = !receive(time);
+      failedWatches = 0;
+    } catch (StatusException e) {
+      hasGap = e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;
+      closeWatch();
+      failedWatches = received > before ? 0 : failedWatches + 1;
+      if (failedWatches > MAX_FAILED_WATCHES) {
+        throw new CopyException(copy.source + " ends every watch: " + e.getMessage(), e);
+      }
+      Thread.sleep(time.dividedBy(4));
+    }
+    copy.writer.flush();
+    copied = received;
+    if (hasGap) {
+      closeWatch();
+      synchronise();
+    }
+  }
+
+  private EtcdCopy.Pass synchronise() throws CopyException, InterruptedException {
+    EtcdCopy.Pass pass = copy.synchronise(copied);
+    changes += pass.copied + pass.deleted;
+    copied = pass.revision;
+    received = pass.revision;
+    return pass;
+  }
+
+  /** Returns false if the next events are compacted. */
+  private boolean receive(Duration time)
+      throws StatusException, CopyException, InterruptedException {
+    BlockingClientCall<WatchRequest, WatchResponse> open = openWatch();
+    open.write(
+        WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build());
+    long endNanos = System.nanoTime() + time.toNanos();
+    for (long left = time.toNanos(); left > 0; left = endNanos - System.nanoTime()) {
+      WatchResponse response;
+      try {
+        response = open.read(Math.min(left, LINGER_NANOS), TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        copy.writer.flush();
+        continue;
+      }
+      if (response != null && response.getCompactRevision() > 0) {
+        return false;
+      }
+      if (response == null || response.getCanceled()) {
+        throw Status.ABORTED
+            .withDescription(response == null ? "" : response.getCancelReason())
+            .asException();
+      }
+      apply(response);
+    }
+    return true;
+  }
+
+  private BlockingClientCall<WatchRequest, WatchResponse> openWatch()
+      throws StatusException, InterruptedException {
+    if (watch != null) {
+      return watch;
+    }
+    BlockingClientCall<WatchRequest, WatchResponse> opened =
+        WatchGrpc.newBlockingV2Stub(copy.source.channel()).watch();
+    watch = opened;
+    opened.write(
+        WatchRequest.newBuilder()
+            .setCreateRequest(
+                WatchCreateRequest.newBuilder()
+                    .setKey(copy.first)
+                    .setRangeEnd(copy.end)
+                    .setStartRevision(received + 1)
+                    .setFragment(true)) // else a backlog comes as one message of any size
+            .build());
+    return opened;
+  }
+
+  private void closeWatch() {
+    if (watch != null) {
+      watch.cancel("it is opened again when it is needed", null);
+      watch = null;
+    }
+  }
+
+  private void apply(WatchResponse response) throws CopyException, InterruptedException {
+    for (Event event : response.getEventsList()) {
+      if (event.getType() == EventType.DELETE || event.getKv().getLease() != 0) {
+        copy.writer.deleteUnlessLeased(event.getKv().getKey());
+      } else {
+        copy.writer.put(event.getKv());
+      }
+      changes++;
+    }
+    if (response.getEventsCount() > 0) {
+      // The next fragment may have more events of the last revision.
+      long last = response.getEventsList().getLast().getKv().getModRevision();
+      received = Math.max(received, response.getFragment() ? last - 1 : last);
+    } else if (!response.getCreated()) {
+      reportedProgress = response.getHeader().getRevision();
+    }
+  }
+
+  /**
+   * Copies all changes up to the source's current revision, then compares both stores.
+   *
+   * @param pollTime how long each poll waits for changes
+   */
+  public EtcdCopy.Pass finish(Duration pollTime) throws CopyException, InterruptedException {
+    long last = copy.keepAhead();
+    for (int idlePolls = 0; copied < last && idlePolls < MAX_IDLE_POLLS; ) {
+      long before = changes;
+      follow(pollTime);
+      idlePolls = changes == before ? idlePolls + 1 : 0;
+      if (idlePolls > 0 && reportedProgress >= last) {
+        break;
+      }
+    }
+    closeWatch();
+    return synchronise();
+  }
+}

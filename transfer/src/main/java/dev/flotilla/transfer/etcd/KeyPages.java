@@ -1,0 +1,64 @@
+package dev.flotilla.transfer.etcd;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RangeResponse;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a range in key order. The number of keys per page follows the size of the values. */
+final class KeyPages {
+  private static final int FIRST_PAGE_KEYS = 16;
+  private static final int MAX_PAGE_KEYS = 1_000;
+  private static final long PAGE_BYTES = 4 << 20;
+
+  private final EtcdEndpoint store;
+  private final RangeRequest.Builder page;
+  private final Deque<KeyValue> keys = new ArrayDeque<>();
+  private boolean more = true;
+  private boolean wasCompacted;
+
+  KeyPages(EtcdEndpoint store, RangeRequest.Builder range) {
+    this.store = store;
+    this.page = range.setLimit(FIRST_PAGE_KEYS);
+  }
+
+  /** Whether the range's revision was compacted, so that later pages show newer states. */
+  boolean wasCompacted() {
+    return wasCompacted;
+  }
+
+  /** The next key; null at the end. */
+  @Nullable KeyValue next() throws CopyException, InterruptedException {
+    while (keys.isEmpty() && more) {
+      try {
+        add(store.range(page));
+      } catch (CopyException e) {
+        if (e.isTooLarge() && page.getLimit() > 1) {
+          page.setLimit(Math.max(1, page.getLimit() / 8));
+        } else if (e.isCompacted() && page.getRevision() != 0) {
+          page.clearRevision();
+          wasCompacted = true;
+        } else {
+          throw e;
+        }
+      }
+    }
+    return keys.poll();
+  }
+
+  private void add(RangeResponse response) throws CopyException {
+    keys.addAll(response.getKvsList());
+    more = response.getMore();
+    if (more && keys.isEmpty()) {
+      throw new CopyException(store + " says that it has more keys, but sends none");
+    }
+    if (more) {
+      long fitting = keys.size() * PAGE_BYTES / response.getSerializedSize();
+      page.setKey(keys.getLast().getKey().concat(ByteString.copyFrom(new byte[1])))
+          .setLimit(Math.clamp(Math.min(fitting, 4 * page.getLimit()), 1, MAX_PAGE_KEYS));
+    }
+  }
+}

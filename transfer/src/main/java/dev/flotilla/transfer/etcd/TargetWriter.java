@@ -1,0 +1,135 @@
+package dev.flotilla.transfer.etcd;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import dev.flotilla.proto.etcd.v3.KVGrpc;
+import dev.flotilla.proto.mvcc.v1.Compare;
+import dev.flotilla.proto.mvcc.v1.Compare.CompareTarget;
+import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
+import dev.flotilla.proto.mvcc.v1.KeyValue;
+import dev.flotilla.proto.mvcc.v1.PutRequest;
+import dev.flotilla.proto.mvcc.v1.RequestOp;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Writes to the target in transactions, and remembers which revisions are its own. */
+final class TargetWriter {
+  /** Nested transactions share the limit of 128 operations with the one around them. */
+  private static final int MAX_OPERATIONS = 120;
+
+  private static final int MAX_BYTES = 1 << 20;
+  private static final int MAX_RUNS = 100_000;
+
+  private final EtcdEndpoint target;
+  private final List<RequestOp> batch = new ArrayList<>();
+  private final Set<ByteString> batchKeys = new HashSet<>();
+  private int batchBytes;
+
+  /** The first and last revision of each run of own writes. The oldest runs are forgotten. */
+  private final NavigableMap<Long, Long> own = new TreeMap<>();
+
+  TargetWriter(EtcdEndpoint target) {
+    this.target = target;
+  }
+
+  /** Whether this writer made a revision of the target. */
+  boolean wrote(long revision) {
+    Map.Entry<Long, Long> run = own.floorEntry(revision);
+    return run != null && revision <= run.getValue();
+  }
+
+  void put(KeyValue kv) throws CopyException, InterruptedException {
+    PutRequest.Builder put = PutRequest.newBuilder().setKey(kv.getKey()).setValue(kv.getValue());
+    add(kv.getKey(), RequestOp.newBuilder().setRequestPut(put).build());
+  }
+
+  /**
+   * Deletes the key unless it has a lease in the target. In that case its owner has already
+   * migrated, and the event only reports the end of the old lease in the source.
+   */
+  void deleteUnlessLeased(ByteString key) throws CopyException, InterruptedException {
+    deleteIf(Compare.newBuilder().setKey(key).setTarget(CompareTarget.LEASE).setLease(0));
+  }
+
+  void deleteUnlessChanged(KeyValue kv) throws CopyException, InterruptedException {
+    deleteIf(
+        Compare.newBuilder()
+            .setKey(kv.getKey())
+            .setTarget(CompareTarget.MOD)
+            .setModRevision(kv.getModRevision()));
+  }
+
+  private void deleteIf(Compare.Builder condition) throws CopyException, InterruptedException {
+    DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(condition.getKey());
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .addCompare(condition)
+            .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete));
+    add(condition.getKey(), RequestOp.newBuilder().setRequestTxn(txn).build());
+  }
+
+  private void add(ByteString key, RequestOp operation) throws CopyException, InterruptedException {
+    // A transaction may write a key once.
+    if (batch.size() == MAX_OPERATIONS
+        || batchBytes + operation.getSerializedSize() > MAX_BYTES
+        || batchKeys.contains(key)) {
+      flush();
+    }
+    batch.add(operation);
+    batchKeys.add(key);
+    batchBytes += operation.getSerializedSize();
+  }
+
+  void flush() throws CopyException, InterruptedException {
+    if (!batch.isEmpty()) {
+      commit(batch);
+      batch.clear();
+      batchKeys.clear();
+      batchBytes = 0;
+    }
+  }
+
+  /** The target's limits are settings, so a transaction that exceeds them is sent in halves. */
+  private void commit(List<RequestOp> operations) throws CopyException, InterruptedException {
+    TxnRequest txn = TxnRequest.newBuilder().addAllSuccess(operations).build();
+    try {
+      long revision =
+          target.call(to -> KVGrpc.newBlockingV2Stub(to).txn(txn)).getHeader().getRevision();
+      // Deletes alone may change nothing, and the revision is then somebody else's.
+      if (operations.stream().anyMatch(RequestOp::hasRequestPut)) {
+        remember(revision);
+      }
+    } catch (CopyException e) {
+      if (e.isTooLarge() && operations.size() > 1) {
+        commit(operations.subList(0, operations.size() / 2));
+        commit(operations.subList(operations.size() / 2, operations.size()));
+      } else if (e.isTooLarge() && operations.getFirst().hasRequestPut()) {
+        PutRequest put = operations.getFirst().getRequestPut();
+        throw new CopyException(
+            "the key %s has a value of %,d bytes, more than this cluster takes"
+                .formatted(shown(put.getKey()), put.getValue().size()),
+            e);
+      } else {
+        throw e;
+      }
+    }
+  }
+
+  private void remember(long revision) {
+    Map.Entry<Long, Long> last = own.lastEntry();
+    own.put(last != null && last.getValue() == revision - 1 ? last.getKey() : revision, revision);
+    if (own.size() > MAX_RUNS) {
+      own.pollFirstEntry();
+    }
+  }
+
+  static String shown(ByteString key) {
+    return TextFormat.escapeBytes(key.substring(0, Math.min(key.size(), 200)));
+  }
+}

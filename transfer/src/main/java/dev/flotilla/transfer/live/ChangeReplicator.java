@@ -1,0 +1,283 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.RespKey;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the changes of one shard, and knows whether the shard is <em>verified</em>: all its keys
+ * were compared, and no change can have escaped since.
+ */
+final class ChangeReplicator implements AutoCloseable {
+  private static final int MAX_FAILED_VERIFICATIONS = 3;
+
+  private enum State {
+    UNVERIFIED,
+    VERIFYING,
+    VERIFIED
+  }
+
+  final ShardCopy copy;
+  final DirtyKeys dirty;
+
+  private final ChangeFeed feed;
+  private final TargetChanges targetChanges;
+  private final boolean prunes;
+  private final MigrationHost host;
+  private final BiConsumer<DatabaseKey, String> omitted;
+  private final Set<DatabaseKey> streamsWithGroups = new LinkedHashSet<>();
+  private final Set<Integer> usedDatabases = new HashSet<>();
+  private long streamBytes;
+  private long maxBytes;
+  private Findings found;
+  private State state = State.UNVERIFIED;
+  private @Nullable String obstacle;
+  private boolean hasLostChanges;
+  private int failedVerifications;
+  private long changes;
+  private long deletedEarlier;
+
+  ChangeReplicator(
+      ShardCopy copy,
+      ChangeFeed feed,
+      boolean prunes,
+      MigrationHost host,
+      BiConsumer<DatabaseKey, String> omitted) {
+    this.copy = copy;
+    this.feed = feed;
+    this.prunes = prunes;
+    this.host = host;
+    this.omitted = omitted;
+    this.dirty = new DirtyKeys(copy, host::nanoTime);
+    this.targetChanges = new TargetChanges(copy.target, copy.scope);
+    this.found = new Findings(omitted);
+  }
+
+  /**
+   * @param maxBytes limits the memory for the names of changed keys
+   */
+  void subscribe(long maxBytes) {
+    this.maxBytes = maxBytes;
+    feed.subscribe(maxBytes);
+  }
+
+  ChangeFeed feed() {
+    return feed;
+  }
+
+  Findings found() {
+    return found;
+  }
+
+  long changes() {
+    return changes;
+  }
+
+  long deletedKeys() {
+    return deletedEarlier + found.deleted;
+  }
+
+  /** Returns why this shard cannot be verified while the application writes, as a clause. */
+  Optional<String> obstacle() {
+    return Optional.ofNullable(obstacle).or(feed::blindSpot);
+  }
+
+  void forgoVerification(String why) {
+    obstacle = why;
+    targetChanges.close();
+  }
+
+  boolean isVerified() {
+    return state == State.VERIFIED
+        && obstacle().isEmpty()
+        && found.omittedKeys() == found.omissions.size();
+  }
+
+  /** Lost changes are looked for even without verification, which shortens the last comparison. */
+  boolean needsComparison() {
+    return hasLostChanges || (state != State.VERIFIED && obstacle().isEmpty());
+  }
+
+  /** Takes the changes from both feeds. Returns whether a client has written to the source. */
+  boolean collect(boolean upToNow) throws InterruptedException {
+    ChangeBatch batch =
+        copy.retrying(() -> {
+          if (upToNow) {
+            copy.source.awaitAcknowledgedWrites();
+          }
+          return feed.take(upToNow);
+        });
+    batch.keys.forEach(dirty::add);
+    changes += batch.keys.size();
+    if (batch.loss != null) {
+      lose(batch.loss);
+      // A key that the old source has named and the new one lacks was lost, not deleted.
+      if (!copy.state().continues(copy.first)) {
+        dirty.clear();
+      }
+    }
+    ChangeBatch foreign = copy.retrying(targetChanges::take);
+    if (foreign.loss != null) {
+      lose(foreign.loss);
+    } else if (!foreign.keys.isEmpty()) {
+      recheckInAllDatabases(foreign.keys.keySet().stream().map(DatabaseKey::name).toList());
+    }
+    return batch.hasWrites;
+  }
+
+  private void lose(String cause) {
+    if (!hasLostChanges) {
+      host.problem(cause + ", so all keys are compared.");
+    }
+    hasLostChanges = true;
+    state = State.UNVERIFIED;
+  }
+
+  void repair(boolean includesDeferred) throws InterruptedException {
+    dirty.repair(
+        found,
+        obstacle().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
+        includesDeferred);
+  }
+
+  /** Compares all keys while the application writes. A loss of changes ends the attempt. */
+  void compareAll(KeyspacePass.Observer between) throws InterruptedException {
+    if (obstacle().isEmpty() && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
+      forgoVerification(
+          copy.target.name()
+              + " refuses CLIENT TRACKING, which would show other programs' writes to it");
+    }
+    deletedEarlier += found.deleted;
+    found = new Findings(omitted);
+    state = State.VERIFYING;
+    hasLostChanges = false;
+    copy.onRead(this::remember);
+    copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.doubts::add);
+    KeyspacePass pass = new KeyspacePass(copy, found, prunes);
+    boolean isComplete = pass.compareAll(copy.beginNaming(), new Verification(between));
+    pass.inspect();
+    if (isComplete && state == State.VERIFYING && found.doubts.isEmpty()) {
+      state = State.VERIFIED;
+      failedVerifications = 0;
+      return;
+    }
+    state = State.UNVERIFIED;
+    if (obstacle().isEmpty() && !found.doubts.isEmpty() && !hasLostChanges) {
+      found.doubts.forEach(doubt -> host.problem("warning: " + doubt));
+      forgoVerification("the source was not seen whole");
+    } else if (obstacle().isEmpty() && ++failedVerifications == MAX_FAILED_VERIFICATIONS) {
+      forgoVerification("changes were missed during each comparison");
+    }
+  }
+
+  private void remember(int database, RespKey read) {
+    usedDatabases.add(database);
+    if (feed.reportsConsumerGroups()
+        || obstacle != null
+        || (!read.hasGroups() && streamsWithGroups.isEmpty())) {
+      return;
+    }
+    DatabaseKey key = new DatabaseKey(database, read.name());
+    if (read.hasGroups() ? streamsWithGroups.add(key) : streamsWithGroups.remove(key)) {
+      streamBytes += read.hasGroups() ? key.heapBytes() : -key.heapBytes();
+    }
+    if (streamBytes > maxBytes / 2) {
+      forgoVerification("too many streams have consumer groups");
+    }
+  }
+
+  /** Marks the streams whose groups may have changed without a notification. */
+  void markStreamsWithGroups() {
+    streamsWithGroups.forEach(key -> dirty.add(key, true));
+  }
+
+  boolean hasStreamsWithGroups() {
+    return !streamsWithGroups.isEmpty();
+  }
+
+  /** Looks again at the differences that were found while the application wrote. */
+  void recheckFindings() throws InterruptedException {
+    found.omissions.keySet().forEach(key -> dirty.add(key, false));
+    Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(found.extras);
+    found.extras.clear();
+    for (Map.Entry<Integer, List<ByteString>> database : extras.entrySet()) {
+      recheck(database.getKey(), database.getValue());
+    }
+  }
+
+  private void recheckInAllDatabases(List<ByteString> names) throws InterruptedException {
+    for (int database : copy.scope.databasesBelow(copy.target.databases())) {
+      if (usedDatabases.contains(database)
+          || !copy.retrying(() -> copy.target.server().in(database).ask("DBSIZE"))
+              .equals(Reply.ZERO)) {
+        recheck(database, names);
+      }
+    }
+  }
+
+  /** The source has reported no deletion of these keys, so only pruning may delete them. */
+  private void recheck(int database, List<ByteString> names) throws InterruptedException {
+    KeyspacePass pass = new KeyspacePass(copy, found, prunes);
+    boolean sourceHasDatabase = usedDatabases.contains(database);
+    copy.inBatches(
+        names,
+        batch -> {
+          List<ByteString> differing = sourceHasDatabase ? copy.differing(database, batch) : batch;
+          List<ByteString> absent =
+              sourceHasDatabase ? pass.absentInSource(database, differing) : differing;
+          pass.handleExtras(database, absent);
+          Set<ByteString> extras = Set.copyOf(absent);
+          for (ByteString name : differing) {
+            if (!extras.contains(name)) {
+              dirty.add(new DatabaseKey(database, name), false);
+              found.repaired++;
+            }
+          }
+          return true;
+        });
+  }
+
+  @Override
+  public void close() {
+    feed.close();
+    targetChanges.close();
+    copy.close();
+  }
+
+  private final class Verification implements KeyspacePass.Observer {
+    private final KeyspacePass.Observer between;
+    private final long changesBefore = changes;
+
+    Verification(KeyspacePass.Observer between) {
+      this.between = between;
+    }
+
+    @Override
+    public boolean advanced(int keys) throws InterruptedException {
+      if (dirty.size() > Findings.MAX_REMEMBERED) {
+        repair(false);
+      }
+      return between.advanced(keys) && (state == State.VERIFYING || obstacle().isPresent());
+    }
+
+    @Override
+    public boolean takesOver(int database, List<ByteString> differing) {
+      differing.forEach(name -> dirty.add(new DatabaseKey(database, name), false));
+      return true;
+    }
+
+    @Override
+    public long changes() throws InterruptedException {
+      collect(true);
+      return changes - changesBefore;
+    }
+  }
+}

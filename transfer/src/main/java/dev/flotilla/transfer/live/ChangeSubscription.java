@@ -1,0 +1,85 @@
+package dev.flotilla.transfer.live;
+
+import static dev.flotilla.transfer.resp.RedisLink.command;
+
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RefusalException;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/**
+ * A subscribed connection. A thread reads its messages as they come, because Redis disconnects a
+ * subscriber that falls behind.
+ */
+final class ChangeSubscription implements AutoCloseable {
+  private final RedisLink link;
+  private final long maxBytes;
+  private final BiConsumer<List<? extends Reply>, ChangeBatch> parser;
+  private final Semaphore pongs = new Semaphore(0);
+  private ChangeBatch batch;
+  private volatile boolean hasEnded;
+
+  /**
+   * @param parser adds what the items of a message say to a batch
+   */
+  ChangeSubscription(
+      RedisLink link, long maxBytes, BiConsumer<List<? extends Reply>, ChangeBatch> parser) {
+    this.link = link;
+    this.maxBytes = maxBytes;
+    this.parser = parser;
+    this.batch = new ChangeBatch(maxBytes);
+    link.waitWithoutTimeout();
+    Thread.ofPlatform().daemon().name("redis-changes").start(this::listen);
+  }
+
+  private void listen() {
+    try {
+      while (true) {
+        handle(link.receive());
+      }
+    } catch (OutageException | RefusalException e) {
+      // The next batch reports the loss.
+    } finally {
+      hasEnded = true;
+      pongs.release();
+    }
+  }
+
+  private synchronized void handle(Reply reply) {
+    if (reply instanceof Reply.Array message && message.items().size() > 2) {
+      parser.accept(message.items(), batch);
+    } else if (reply.equals(RedisLink.NO_ROOM)) {
+      batch.loss = ChangeBatch.LOST;
+    } else {
+      pongs.release();
+    }
+  }
+
+  /** Waits for all earlier messages, which the answer to a PING follows. False if none comes. */
+  boolean catchUp() throws InterruptedException {
+    try {
+      link.send(List.of(command("PING")));
+    } catch (OutageException e) {
+      return false;
+    }
+    if (!hasEnded && !pongs.tryAcquire(RedisLink.CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+      hasEnded = true;
+    }
+    return !hasEnded;
+  }
+
+  synchronized ChangeBatch take() {
+    ChangeBatch taken = batch;
+    batch = new ChangeBatch(maxBytes);
+    return taken;
+  }
+
+  @Override
+  public void close() {
+    link.close();
+  }
+}

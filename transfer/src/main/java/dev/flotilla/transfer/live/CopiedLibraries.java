@@ -1,0 +1,80 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisReplies;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Copies the libraries of functions, which belong to a whole server. */
+final class CopiedLibraries {
+  private final boolean replacesOthers;
+  private final Set<String> copied = new HashSet<>();
+
+  /**
+   * @param replacesOthers whether a library that the target had before the copy may be replaced
+   */
+  CopiedLibraries(boolean replacesOthers) {
+    this.replacesOthers = replacesOthers;
+  }
+
+  /**
+   * Loads those that the target lacks.
+   *
+   * @param isWanted false if they are only to be named
+   * @return what the target still lacks, each as a name and a reason
+   */
+  List<String> copy(RedisLink source, SourceState state, RedisLink target, boolean isWanted) {
+    Reply listed = source.ask("FUNCTION", "LIST", "WITHCODE");
+    if (listed.equals(RedisLink.NO_ROOM)) {
+      return List.of("the libraries of functions: they are too large to be listed");
+    }
+    long functions = state.number("number_of_functions").orElse(0);
+    if (listed instanceof Reply.Failure && functions > 0) {
+      return List.of("%,d functions: this user may not run FUNCTION LIST".formatted(functions));
+    }
+    Map<String, ByteString> wanted = sources(listed);
+    Map<String, ByteString> present =
+        wanted.isEmpty() ? Map.of() : sources(target.ask("FUNCTION", "LIST", "WITHCODE"));
+    List<String> missing = new ArrayList<>();
+    for (Map.Entry<String, ByteString> library : wanted.entrySet()) {
+      String name = library.getKey();
+      String problem = null;
+      if (library.getValue().equals(present.get(name))) {
+        copied.add(name);
+      } else if (!isWanted) {
+        problem = "only a copy of all keys takes functions along";
+      } else if (present.containsKey(name) && !replacesOthers && !copied.contains(name)) {
+        problem = "another one has that name, which --overwrite replaces";
+      } else if (target.ask("FUNCTION", "LOAD", "REPLACE", library.getValue())
+          instanceof Reply.Failure refusal) {
+        problem = RedisReplies.text(refusal);
+      } else {
+        copied.add(name);
+      }
+      if (problem != null) {
+        missing.add("the library %s: %s".formatted(name, problem));
+      }
+    }
+    return missing;
+  }
+
+  /** By name. A server that refuses to list them has none. */
+  private static Map<String, ByteString> sources(Reply listed) {
+    Map<String, ByteString> sources = new TreeMap<>();
+    if (listed instanceof Reply.Array libraries) {
+      for (Reply library : libraries.items()) {
+        Map<String, Reply> fields = RedisReplies.fields(library);
+        sources.put(
+            RedisReplies.text(fields.getOrDefault("library_name", Reply.NULL)),
+            RedisReplies.bytes(fields.getOrDefault("library_code", Reply.NULL)));
+      }
+    }
+    return sources;
+  }
+}

@@ -1,0 +1,27 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** A key's name as Redis's clients know it, and its database. */
+record DatabaseKey(int database, ByteString name) {
+  private static final int OVERHEAD_BYTES = 128;
+
+  /** Estimates the memory of the key as an entry of a map. */
+  long heapBytes() {
+    return (long) name.size() + OVERHEAD_BYTES;
+  }
+
+  static Map<Integer, List<ByteString>> byDatabase(Collection<DatabaseKey> keys) {
+    return keys.stream()
+        .collect(
+            Collectors.groupingBy(
+                DatabaseKey::database,
+                TreeMap::new,
+                Collectors.mapping(DatabaseKey::name, Collectors.toList())));
+  }
+}

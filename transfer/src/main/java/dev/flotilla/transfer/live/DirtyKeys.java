@@ -1,0 +1,188 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.transfer.resp.DeltaSync;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The keys of a shard whose copies may be outdated, and their repair. A key leaves the set once its
+ * copy has been read back and found equal, or once it is reported as not copied.
+ */
+final class DirtyKeys {
+  /** Up to this size, writing a key whole in a pipeline is cheaper than finding its differences. */
+  private static final int SMALL_ELEMENTS = 1_000;
+
+  /** Without a new change, the attempts are a delta, a delta of all entries, and a whole copy. */
+  private static final int MAX_ATTEMPTS = 3;
+
+  /** A large key that keeps changing gets at most a fifth of the time. */
+  private static final int BACKOFF_FACTOR = 4;
+
+  private static final long MIN_BACKOFF_COST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private record Dirty(boolean keepsOldEntries, int attempts) {}
+
+  private record Backoff(long costNanos, long untilNanos) {}
+
+  private final ShardCopy copy;
+  private final LongSupplier nanoTime;
+  private final Map<DatabaseKey, Dirty> keys = new LinkedHashMap<>();
+  private final Map<DatabaseKey, Backoff> backoffs = new HashMap<>();
+  private long repairs;
+  private long updates;
+
+  DirtyKeys(ShardCopy copy, LongSupplier nanoTime) {
+    this.copy = copy;
+    this.nanoTime = nanoTime;
+  }
+
+  /**
+   * @param keepsOldEntries whether a stream's entries are known to be unchanged but for trimming
+   */
+  void add(DatabaseKey key, boolean keepsOldEntries) {
+    Dirty before = keys.get(key);
+    keys.put(key, new Dirty(keepsOldEntries && (before == null || before.keepsOldEntries()), 0));
+  }
+
+  boolean isEmpty() {
+    return keys.isEmpty();
+  }
+
+  int size() {
+    return keys.size();
+  }
+
+  void clear() {
+    keys.clear();
+  }
+
+  /** Counts the keys that have been looked at. */
+  long repairs() {
+    return repairs;
+  }
+
+  /** Counts the repairs of large keys and of streams with groups that had something to write. */
+  long updates() {
+    return updates;
+  }
+
+  /** Estimates the time for the large keys that have changed lately. */
+  Duration costOfLargeKeys() {
+    return Duration.ofNanos(backoffs.values().stream().mapToLong(Backoff::costNanos).sum());
+  }
+
+  Optional<DatabaseKey> slowestKey() {
+    return backoffs.entrySet().stream()
+        .max(Comparator.comparingLong(key -> key.getValue().costNanos()))
+        .map(Map.Entry::getKey);
+  }
+
+  /**
+   * Makes one attempt for each key.
+   *
+   * @param verifies false if a comparison of all keys follows anyway
+   * @param includesDeferred whether large keys are repaired however lately they were
+   */
+  void repair(Findings found, boolean verifies, boolean includesDeferred)
+      throws InterruptedException {
+    long now = nanoTime.getAsLong();
+    backoffs.values().removeIf(backoff -> includesDeferred || backoff.untilNanos() - now <= 0);
+    List<DatabaseKey> due =
+        keys.keySet().stream().filter(key -> !backoffs.containsKey(key)).toList();
+    if (due.isEmpty()) {
+      return;
+    }
+    SourceState state = copy.state();
+    for (Map.Entry<Integer, List<ByteString>> database : DatabaseKey.byDatabase(due).entrySet()) {
+      copy.inBatches(
+          database.getValue(),
+          names -> {
+            repairBatch(database.getKey(), names, state, found, verifies);
+            return true;
+          });
+    }
+  }
+
+  private void repairBatch(
+      int database, List<ByteString> names, SourceState state, Findings found, boolean verifies)
+      throws InterruptedException {
+    Set<ByteString> large = new LinkedHashSet<>();
+    Map<ByteString, String> problems =
+        new HashMap<>(
+            copy.write(
+                database,
+                names,
+                key -> {
+                  if (key.hasGroups() || key.size() > SMALL_ELEMENTS) {
+                    large.add(key.name());
+                  }
+                  return large.contains(key.name());
+                }));
+    List<ByteString> written =
+        names.stream()
+            .filter(name -> !large.contains(name) && !problems.containsKey(name))
+            .toList();
+
+    Set<ByteString> differing =
+        new HashSet<>(verifies ? copy.differing(database, written) : List.of());
+    for (ByteString name : large) {
+      if (!repairLarge(new DatabaseKey(database, name), problems, verifies)) {
+        differing.add(name);
+      }
+    }
+    if (verifies) {
+      copy.expiringFields(database, names, state).forEach(problems::putIfAbsent);
+    }
+    for (ByteString name : names) {
+      DatabaseKey key = new DatabaseKey(database, name);
+      int attempts = Objects.requireNonNull(keys.remove(key)).attempts() + 1;
+      found.omissions.remove(key);
+      found.extras.remove(key);
+      String problem = problems.get(name);
+      if (problem != null) {
+        found.omit(key, problem);
+      } else if (verifies && differing.contains(name)) {
+        if (attempts < MAX_ATTEMPTS) {
+          keys.put(key, new Dirty(true, attempts));
+        } else {
+          found.omit(key, Findings.KEEPS_DIFFERING);
+        }
+      }
+    }
+    repairs += names.size();
+  }
+
+  /** Returns false if the copy was found to differ afterwards. */
+  private boolean repairLarge(DatabaseKey key, Map<ByteString, String> problems, boolean verifies)
+      throws InterruptedException {
+    long start = nanoTime.getAsLong();
+    Dirty dirty = Objects.requireNonNull(keys.get(key));
+    DeltaSync.Result result =
+        dirty.attempts() == MAX_ATTEMPTS - 1
+            ? DeltaSync.Result.FAILED
+            : copy.writeDelta(key, dirty.keepsOldEntries() && dirty.attempts() == 0);
+    updates += result == DeltaSync.Result.WAS_EQUAL ? 0 : 1;
+    boolean isEqual = result != DeltaSync.Result.DIFFERS;
+    if (result == DeltaSync.Result.FAILED) {
+      problems.putAll(copy.write(key.database(), List.of(key.name())));
+      isEqual = !verifies || copy.differing(key.database(), List.of(key.name())).isEmpty();
+    }
+    long end = nanoTime.getAsLong();
+    if (end - start > MIN_BACKOFF_COST_NANOS) {
+      backoffs.put(key, new Backoff(end - start, end + BACKOFF_FACTOR * (end - start)));
+    }
+    return isEqual;
+  }
+}

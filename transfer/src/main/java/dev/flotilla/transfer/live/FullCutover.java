@@ -1,0 +1,125 @@
+package dev.flotilla.transfer.live;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.ToLongFunction;
+
+/** Compares all keys after the stop, again and again until the source has been idle throughout. */
+final class FullCutover {
+  private static final int MAX_COMPARISONS = 3;
+
+  private final List<ChangeReplicator> shards;
+  private final boolean prunes;
+  private final MigrationHost host;
+  private final BiConsumer<DatabaseKey, String> omitted;
+  private final List<Findings> found = new ArrayList<>();
+  private final List<SourceState> before = new ArrayList<>();
+  private final List<SourceState> after = new ArrayList<>();
+
+  FullCutover(
+      List<ChangeReplicator> shards,
+      boolean prunes,
+      MigrationHost host,
+      BiConsumer<DatabaseKey, String> omitted) {
+    this.shards = shards;
+    this.prunes = prunes;
+    this.host = host;
+    this.omitted = omitted;
+  }
+
+  CutoverOutcome run() throws InterruptedException {
+    for (ChangeReplicator shard : shards) {
+      shard.copy.retrying(() -> {
+        shard.feed().skipToNow();
+        return shard;
+      });
+    }
+    long repaired = 0;
+    long deleted = 0;
+    for (int round = 1; ; round++) {
+      compareAll();
+      repaired += sum(shard -> shard.repaired);
+      deleted += sum(shard -> shard.deleted);
+      boolean mayLackKeys = found.stream().anyMatch(Findings::mayLackKeys);
+      boolean isStillWritten = false;
+      boolean isUnbroken = true;
+      boolean wasIdle = true;
+      for (int i = 0; i < shards.size(); i++) {
+        ChangeReplicator shard = shards.get(i);
+        ChangeBatch late = shard.copy.retrying(() -> shard.feed().take(true));
+        isStillWritten |= late.hasWrites;
+        isUnbroken &= after.get(i).continues(before.get(i)) && late.loss == null;
+        // Eviction explains the keys that were copied again, so they are no sign of a writer.
+        wasIdle &= wasIdle(i, round, mayLackKeys || sum(each -> each.repaired + each.deleted) == 0);
+      }
+      boolean isDecided =
+          isStillWritten
+              || sum(Findings::omittedKeys) > 0
+              || (isUnbroken && wasIdle && !mayLackKeys);
+      if (!isDecided && round < MAX_COMPARISONS) {
+        host.line(
+            mayLackKeys
+                ? "Keys may have been evicted. Comparing again."
+                : "The source may have changed meanwhile. Comparing again.");
+        continue;
+      }
+      if (!isDecided && !isUnbroken) {
+        found.getFirst().doubts.add("The source was lost during the comparison. Copy again.");
+      }
+      long keys = sum(shard -> shard.keys);
+      return new CutoverOutcome(
+          found,
+          after,
+          keys,
+          keys,
+          repaired,
+          deleted,
+          isDecided ? isStillWritten : isUnbroken && !wasIdle);
+    }
+  }
+
+  private void compareAll() throws InterruptedException {
+    List.of(found, before, after).forEach(List::clear);
+    PassProgress progress = new PassProgress(host.progress("compared"), shards);
+    List<KeyspacePass> passes = new ArrayList<>();
+    for (ChangeReplicator shard : shards) {
+      ShardCopy copy = shard.copy;
+      found.add(new Findings(omitted));
+      passes.add(new KeyspacePass(copy, found.getLast(), prunes));
+      copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.getLast().doubts::add);
+      before.add(copy.beginNaming());
+      passes
+          .getLast()
+          .compareAll(
+              before.getLast(),
+              keys -> {
+                progress.advance(keys);
+                return true;
+              });
+    }
+    // Each shard must have been idle until the last one was compared.
+    for (KeyspacePass pass : passes) {
+      after.add(pass.inspect());
+    }
+  }
+
+  /**
+   * A write may come after its key was compared. The source's count of writes excludes that. But
+   * some servers have none, and it includes keys outside the scope, and at a replica those that
+   * expire. Then the proof is a further comparison that finds no difference.
+   */
+  private boolean wasIdle(int shard, int round, boolean foundNothing) {
+    SourceState now = after.get(shard);
+    if (!now.wasWrittenSince(before.get(shard))) {
+      return now.countsWrites() || foundNothing;
+    }
+    return foundNothing
+        && round > 1
+        && (!shards.get(shard).copy.scope.isWhole() || now.isReplica());
+  }
+
+  private long sum(ToLongFunction<Findings> count) {
+    return found.stream().mapToLong(count).sum();
+  }
+}

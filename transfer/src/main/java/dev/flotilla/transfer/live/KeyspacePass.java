@@ -1,0 +1,163 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.resp.RedisReplies;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** One pass over all keys of a shard, which copies or compares them. */
+final class KeyspacePass {
+  /** The caller's work during a pass. */
+  interface Observer {
+    /** Is called after each batch with its number of source keys. Returns whether to go on. */
+    boolean advanced(int keys) throws InterruptedException;
+
+    /** Returns true to take over keys that differ. Otherwise the pass copies them again at once. */
+    default boolean takesOver(int database, List<ByteString> differing) {
+      return false;
+    }
+
+    /** Counts the source's changes up to now. A scan may miss keys that are deleted or created. */
+    default long changes() throws InterruptedException {
+      return 0;
+    }
+  }
+
+  private final ShardCopy copy;
+  private final Findings found;
+  private final boolean prunes;
+
+  KeyspacePass(ShardCopy copy, Findings found, boolean prunes) {
+    this.copy = copy;
+    this.found = found;
+    this.prunes = prunes;
+  }
+
+  void copyAll(Observer observer) throws InterruptedException {
+    SourceState before = copy.beginNaming();
+    for (int database : copy.retrying(() -> copy.source.databases(before))) {
+      copy.scan(
+          copy.source.server,
+          database,
+          keys -> {
+            count(database, keys, copy.write(database, keys), before);
+            return observer.advanced(keys.size());
+          });
+    }
+  }
+
+  /**
+   * Compares all keys of both sides. Returns false if the observer has stopped it.
+   *
+   * @param before from {@link ShardCopy#beginNaming}
+   */
+  boolean compareAll(SourceState before, Observer observer) throws InterruptedException {
+    List<Integer> used = copy.retrying(() -> copy.source.databases(before));
+    for (int database : used) {
+      long seen =
+          copy.scan(
+              copy.source.server,
+              database,
+              keys -> {
+                List<ByteString> differing = copy.differing(database, keys);
+                count(
+                    database,
+                    keys,
+                    differing.isEmpty() || observer.takesOver(database, differing)
+                        ? Map.of()
+                        : repair(database, differing),
+                    before);
+                return observer.advanced(keys.size());
+              });
+      if (seen < 0) {
+        return false;
+      }
+      if (copy.retrying(() -> copy.source.doubtOfScan(database, seen, before)).isPresent()) {
+        long possible = seen + observer.changes();
+        copy.retrying(() -> copy.source.doubtOfScan(database, possible, before))
+            .ifPresent(found.doubts::add);
+      }
+      found.mayEvict |=
+          seen > 0
+              && database < copy.target.databases()
+              && copy.retrying(() -> copy.target.mayEvict(database));
+    }
+    for (int database : copy.scope.databasesBelow(copy.target.databases())) {
+      ShardCopy.BatchVisitor extras =
+          keys -> {
+            // The source may refuse to select a database that it does not use.
+            handleExtras(database, used.contains(database) ? absentInSource(database, keys) : keys);
+            return observer.advanced(0);
+          };
+      if (copy.scan(copy.target.server(), database, extras) < 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the source's state now, and notes its doubts. */
+  SourceState inspect() throws InterruptedException {
+    SourceState now = copy.state();
+    copy.retrying(() -> copy.source.doubt(now)).ifPresent(found.doubts::add);
+    return now;
+  }
+
+  private void count(
+      int database, List<ByteString> keys, Map<ByteString, String> problems, SourceState state)
+      throws InterruptedException {
+    Map<ByteString, String> all = new LinkedHashMap<>(copy.expiringFields(database, keys, state));
+    all.putAll(problems);
+    all.forEach((key, reason) -> found.omit(new DatabaseKey(database, key), reason));
+    found.keys += keys.size();
+  }
+
+  /** Returns why keys still differ. */
+  private Map<ByteString, String> repair(int database, List<ByteString> keys)
+      throws InterruptedException {
+    Map<ByteString, String> problems = new LinkedHashMap<>(copy.write(database, keys));
+    List<ByteString> written = keys.stream().filter(key -> !problems.containsKey(key)).toList();
+    if (!written.isEmpty() && !copy.isReplaced()) {
+      List<ByteString> still = copy.differing(database, written);
+      still.forEach(key -> problems.put(key, Findings.KEEPS_DIFFERING));
+      found.repaired += written.size() - still.size();
+    }
+    return problems;
+  }
+
+  List<ByteString> absentInSource(int database, List<ByteString> keys) throws InterruptedException {
+    List<Reply> types = copy.retrying(() -> copy.source.server.in(database).each("TYPE", keys));
+    List<ByteString> absent = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      String type = RedisReplies.text(types.get(i));
+      if (type.equals("none")) {
+        absent.add(keys.get(i));
+      } else if (prunes && types.get(i) instanceof Reply.Failure && found.doubts.isEmpty()) {
+        found.doubts.add(
+            "The source does not tell whether it has %s (%s). Use a user who may read all keys, or --prefix."
+                .formatted(SourceKey.describe(database, keys.get(i)), type));
+      }
+    }
+    return absent;
+  }
+
+  /** Deletes or notes keys of the target that the source lacks. */
+  void handleExtras(int database, List<ByteString> keys) throws InterruptedException {
+    if (keys.isEmpty()) {
+      return;
+    }
+    // After a restart or a failover, the target may have the only copy of a key.
+    if (prunes && inspect().continues(copy.first) && found.doubts.isEmpty()) {
+      for (Reply reply : copy.retrying(() -> copy.target.server().in(database).each("DEL", keys))) {
+        found.deleted += RedisReplies.integer(reply);
+      }
+    } else {
+      copy.lastingInTarget(database, keys)
+          .forEach(key -> found.addExtra(new DatabaseKey(database, key)));
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package dev.flotilla.transfer.live;
+
+import static dev.flotilla.transfer.resp.RedisLink.command;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisReplies;
+import dev.flotilla.transfer.resp.RespKey;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** Finds what a source uses and this cluster lacks, where no type or value shows it. */
+final class MissingFeatures {
+  private static final String EXPIRING = "its fields are copied, but here none of them expires";
+
+  private static final int PIPELINE_FIELDS = 1_000;
+
+  private MissingFeatures() {}
+
+  /** The search indexes, each as a name and a reason. */
+  static List<String> ofServer(RedisLink source) {
+    List<String> found = new ArrayList<>();
+    if (source.ask("FT._LIST") instanceof Reply.Array indexes) {
+      for (Reply index : indexes.items()) {
+        found.add("the search index " + RedisReplies.text(index) + ": there is no search here");
+      }
+    }
+    return found;
+  }
+
+  /** Whether {@link #expiringFields} is worth its reads in this database. */
+  static boolean mayExpireFields(RedisLink source, SourceState state, int database) {
+    long hashes = state.hashesWithExpiringFields(database).orElse(-1L);
+    if (hashes >= 0) {
+      return hashes > 0;
+    }
+    // A server that has the command misses its arguments.
+    return !(source.ask("HTTL") instanceof Reply.Failure refusal)
+        || RedisReplies.text(refusal).contains("wrong number");
+  }
+
+  /** The hashes among these keys that have a field with a time to live, each with its reason. */
+  static Map<ByteString, String> expiringFields(RedisLink source, List<ByteString> names) {
+    Map<ByteString, String> found = new LinkedHashMap<>();
+    List<Reply> types = source.each("TYPE", names);
+    List<ByteString> hashes =
+        IntStream.range(0, names.size())
+            .filter(i -> RedisReplies.text(types.get(i)).equals("hash"))
+            .mapToObj(names::get)
+            .toList();
+    List<List<ByteString>> questions = new ArrayList<>();
+    for (RespKey hash : RespKey.open(source, hashes, () -> 0)) {
+      hash.read(element -> {
+        if (element instanceof Element.Field field && !found.containsKey(hash.name())) {
+          questions.add(command("HTTL", hash.name(), "FIELDS", 1, field.name()));
+        }
+        if (questions.size() == PIPELINE_FIELDS) {
+          ask(source, questions, found);
+        }
+      });
+    }
+    ask(source, questions, found);
+    return found;
+  }
+
+  private static void ask(
+      RedisLink source, List<List<ByteString>> questions, Map<ByteString, String> found) {
+    List<Reply> replies = source.pipeline(questions);
+    for (int i = 0; i < replies.size(); i++) {
+      ByteString key = questions.get(i).get(1);
+      String error = RedisReplies.text(replies.get(i));
+      if (replies.get(i) instanceof Reply.Array times) {
+        if (times.items().stream()
+            .anyMatch(t -> t instanceof Reply.Int left && left.value() >= 0)) {
+          found.put(key, EXPIRING);
+        }
+      } else if (replies.get(i) instanceof Reply.Failure && !error.startsWith("WRONGTYPE")) {
+        found.put(key, "its fields are copied, but HTTL does not tell if they expire: " + error);
+      }
+    }
+    questions.clear();
+  }
+}

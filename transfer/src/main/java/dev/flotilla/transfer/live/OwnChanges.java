@@ -1,0 +1,211 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.KeyWatch;
+import dev.flotilla.client.routing.WatchPosition;
+import dev.flotilla.proto.mvcc.v1.Event;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisLink;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the keys of the Redis port that a watch names. That needs no notifications. */
+public final class OwnChanges implements ChangeFeed {
+  /** Finds the position after all changes of this cluster so far. */
+  public interface Positions {
+    WatchPosition now(KeyInterval keys) throws IOException;
+  }
+
+  /** Watches this cluster's keys. */
+  public interface Watches {
+    /**
+     * Returns what ends the watch.
+     *
+     * @param awaited see {@link KeyWatch#reportAt}
+     */
+    Runnable open(
+        KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener);
+  }
+
+  private final Positions positions;
+  private final Watches watches;
+  private final RedisScope scope;
+  private final KeyInterval keys;
+  private final boolean reportsNewExpiry;
+  private @Nullable Subscription subscription;
+  private ChangeBatch batch = new ChangeBatch(0);
+  private long maxBytes;
+
+  /**
+   * @param reportsNewExpiry whether the watches also name a key of which only the expiry changes
+   */
+  public OwnChanges(
+      Positions positions, Watches watches, boolean reportsNewExpiry, RedisScope scope) {
+    this.reportsNewExpiry = reportsNewExpiry;
+    this.positions = positions;
+    this.watches = watches;
+    this.scope = scope;
+    Integer database = scope.database();
+    this.keys =
+        database == null
+            ? RedisKeys.ALL_DATABASES
+            : KeyInterval.ofPrefix(RedisKeys.of(database, ByteString.copyFromUtf8(scope.prefix())));
+  }
+
+  @Override
+  public void subscribe(long maxBytes) {
+    this.maxBytes = maxBytes;
+    skipToNow();
+  }
+
+  @Override
+  public Optional<String> blindSpot() {
+    return reportsNewExpiry
+        ? Optional.empty()
+        : Optional.of("watching expiry times needs balancers of 0.6 and flotilla upgrade finalize");
+  }
+
+  @Override
+  public boolean reportsConsumerGroups() {
+    return true;
+  }
+
+  private WatchPosition now() {
+    try {
+      return positions.now(keys);
+    } catch (IOException e) {
+      throw new OutageException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private void subscribe() {
+    close();
+    WatchPosition now = now();
+    open(now, now);
+  }
+
+  private Subscription open(WatchPosition from, WatchPosition awaited) {
+    Subscription opened = new Subscription(from, awaited);
+    opened.end = watches.open(keys, from, awaited, opened);
+    subscription = opened;
+    return opened;
+  }
+
+  @Override
+  public void skipToNow() {
+    close();
+    synchronized (this) {
+      batch = new ChangeBatch(maxBytes);
+    }
+    subscribe();
+  }
+
+  @Override
+  public ChangeBatch take(boolean upToNow) throws InterruptedException {
+    Subscription open = subscription;
+    boolean isLost = open == null || ((upToNow || open.hasEnded) && !catchUp(open));
+    if (isLost) {
+      subscribe();
+    }
+    synchronized (this) {
+      ChangeBatch taken = batch;
+      batch = new ChangeBatch(maxBytes);
+      taken.loss = isLost ? ChangeBatch.LOST : taken.loss;
+      return taken;
+    }
+  }
+
+  /** A quiet watch seldom tells its position, so one that is asked to takes its place. */
+  private boolean catchUp(Subscription old) throws InterruptedException {
+    WatchPosition now = now();
+    close();
+    Subscription next = open(old.position, now);
+    return next.outcome.await(RedisLink.CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+        && next.position.hasReached(now);
+  }
+
+  @Override
+  public void close() {
+    if (subscription != null) {
+      subscription.ended();
+      subscription.end.run();
+      subscription = null;
+    }
+  }
+
+  private final class Subscription implements KeyWatch.Listener {
+    private final WatchPosition awaited;
+
+    /** Opens when it has reached the awaited position, or has ended. */
+    private final CountDownLatch outcome = new CountDownLatch(1);
+
+    /** All changes before it are noted. */
+    private volatile WatchPosition position;
+
+    private volatile boolean hasEnded;
+    private Runnable end = () -> {};
+
+    Subscription(WatchPosition from, WatchPosition awaited) {
+      this.position = from;
+      this.awaited = awaited;
+    }
+
+    @Override
+    public boolean isReady() {
+      return true;
+    }
+
+    @Override
+    public void changed(List<Event> changes, WatchPosition next) {
+      synchronized (OwnChanges.this) {
+        if (!hasEnded) {
+          changes.forEach(this::note);
+          position = next;
+          if (next.hasReached(awaited)) {
+            outcome.countDown();
+          }
+        }
+      }
+    }
+
+    private void note(Event change) {
+      ByteString stored = change.getKv().getKey();
+      int database = RedisKeys.databaseOf(stored);
+      if (database >= 0) {
+        // A copy, so that the event's value is not held.
+        ByteString key =
+            ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
+        if (scope.has(database, key)) {
+          batch.add(new DatabaseKey(database, key), change.getExpired(), false);
+        }
+      }
+    }
+
+    @Override
+    public void reached(WatchPosition next) {
+      changed(List.of(), next);
+    }
+
+    @Override
+    public void lost(String reason) {
+      ended();
+    }
+
+    @Override
+    public void missed(WatchPosition next) {
+      ended();
+    }
+
+    @Override
+    public void ended() {
+      hasEnded = true;
+      outcome.countDown();
+    }
+  }
+}

@@ -1,0 +1,225 @@
+package dev.flotilla.transfer.live;
+
+import dev.flotilla.transfer.TransferException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Runs the stages of a copy from a Redis or into one. A Redis Cluster has a shard for each master.
+ */
+public final class RedisMigration implements AutoCloseable {
+  /**
+   * The names of changed keys may take this share of the heap in a feed, and as much again after.
+   */
+  private static final int HEAP_SHARE = 10;
+
+  /**
+   * @param overwrites whether the target may have keys
+   * @param prunes the same, and those that the source lacks are deleted
+   * @param once whether the writers have stopped already
+   * @param comparesAll whether all keys are compared after the stop in any case
+   */
+  public record Settings(boolean overwrites, boolean prunes, boolean once, boolean comparesAll) {}
+
+  private final Settings settings;
+  private final MigrationHost host;
+  private final MigrationReport report;
+  private final List<ChangeReplicator> shards = new ArrayList<>();
+  private final List<CopiedLibraries> libraries = new ArrayList<>();
+  private final Set<String> namedObstacles = new HashSet<>();
+  private final ReplicationLoop loop;
+
+  /** True if the source came back with fewer keys before all had been copied once. */
+  private boolean hasLostKeys;
+
+  public RedisMigration(Settings settings, MigrationHost host) {
+    this.settings = settings;
+    this.host = host;
+    this.report = new MigrationReport(host);
+    this.loop = new ReplicationLoop(shards, host);
+  }
+
+  /** All shards have one scope but for their slots, and each has its own connection to a target. */
+  public void add(ShardCopy copy, ChangeFeed changes) {
+    shards.add(new ChangeReplicator(copy, changes, settings.prunes(), host, report::announce));
+    libraries.add(new CopiedLibraries(settings.overwrites() || settings.prunes()));
+  }
+
+  public MigrationReport run() throws InterruptedException {
+    boolean hadKeys = checkTarget();
+    host.beginWriting();
+    for (ChangeReplicator shard : shards) {
+      shard.subscribe(Runtime.getRuntime().maxMemory() / HEAP_SHARE / shards.size());
+      if (settings.comparesAll()) {
+        shard.forgoVerification("--compare-all is given");
+      }
+    }
+    if (!settings.once()) {
+      nameObstacle();
+      report.warnOfDatabases(databasesLeftOut());
+      missingFeatures(first().scope.isWhole())
+          .forEach(missing -> host.problem("warning: cannot copy " + missing));
+    }
+    report.document().put("copied", copyAll());
+    if (!settings.once()) {
+      loop.follow(
+          host.catchStop(),
+          () -> {
+            nameObstacle();
+            report.warnOfExtras(
+                shards.stream().mapToLong(shard -> shard.found().extraKeys()).sum(),
+                first().target,
+                settings.prunes());
+          });
+    }
+    CutoverOutcome end = cutOver();
+    report.document().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
+    Map<Integer, Long> leftOut = databasesLeftOut();
+    report.conclude(end, obstacles(end), first().target, hadKeys, settings.prunes());
+    report.warnOfDatabases(leftOut);
+    report.document().put("databasesLeftOut", leftOut.keySet());
+    return report;
+  }
+
+  private ShardCopy first() {
+    return shards.getFirst().copy;
+  }
+
+  private Map<Integer, Long> databasesLeftOut() throws InterruptedException {
+    return first().retrying(first().source::databasesLeftOut);
+  }
+
+  private void nameObstacle() {
+    loop.obstacle()
+        .filter(namedObstacles::add)
+        .ifPresent(why ->
+            host.problem(
+                "note: all keys will be compared after the writers stop, because " + why + "."));
+  }
+
+  /** Returns whether the target has keys. */
+  private boolean checkTarget() throws InterruptedException {
+    for (ChangeReplicator shard : shards) {
+      CopyTarget target = shard.copy.target;
+      for (int database : shard.copy.scope.databasesBelow(target.databases())) {
+        if (shard.copy.scan(target.server(), database, _ -> false) >= 0) {
+          continue;
+        }
+        if (settings.overwrites() || settings.prunes()) {
+          return true;
+        }
+        throw TransferException.failed(
+            "%s has keys in database %d already."
+                .formatted(target.isOurs() ? "This cluster" : target.server(), database),
+            "--overwrite replaces those that the source has too. --prune also deletes the others.");
+      }
+    }
+    return false;
+  }
+
+  private long copyAll() throws InterruptedException {
+    Findings found = new Findings(settings.once() ? (_, _) -> {} : report::announce);
+    PassProgress progress = new PassProgress(host.progress("copied"), shards);
+    for (ChangeReplicator shard : shards) {
+      ShardCopy copy = shard.copy;
+      new KeyspacePass(copy, found, false)
+          .copyAll(keys -> {
+            progress.advance(keys);
+            if (!settings.once()) {
+              loop.replicateIfDue();
+            }
+            return true;
+          });
+      SourceState after = copy.state();
+      hasLostKeys |= !after.continues(copy.first) && after.keys() < copy.first.lastingKeys();
+    }
+    long copied = found.keys - found.omittedKeys();
+    host.line("%,d keys copied".formatted(copied));
+    return copied;
+  }
+
+  private CutoverOutcome cutOver() throws InterruptedException {
+    if (!settings.once()) {
+      for (ChangeReplicator shard : shards) {
+        shard.collect(true);
+      }
+      if (shards.stream().allMatch(ChangeReplicator::isVerified)) {
+        host.line("Comparing the latest changes.");
+        Optional<CutoverOutcome> end = new ShortCutover(shards, host).run();
+        if (end.isPresent()) {
+          end.get().shards().forEach(found -> found.omissions.forEach(report::omit));
+          return end.get();
+        }
+      }
+      for (ChangeReplicator shard : shards) {
+        shard.repair(true);
+      }
+    }
+    host.line("Comparing both sides.");
+    return new FullCutover(shards, settings.prunes(), host, report::omit).run();
+  }
+
+  /**
+   * Returns what the source has beside its keys, and the target lacks.
+   *
+   * @param loads whether libraries are copied, and not only named
+   */
+  private Set<String> missingFeatures(boolean loads) throws InterruptedException {
+    Set<String> missing = new LinkedHashSet<>();
+    for (int i = 0; i < shards.size(); i++) {
+      ShardCopy copy = shards.get(i).copy;
+      CopiedLibraries own = libraries.get(i);
+      missing.addAll(
+          copy.retrying(() ->
+              own.copy(
+                  copy.source.server.in(0),
+                  copy.source.state(),
+                  copy.target.server().in(0),
+                  loads)));
+      missing.addAll(copy.retrying(() -> MissingFeatures.ofServer(copy.source.server.in(0))));
+    }
+    return missing;
+  }
+
+  /** Returns why the result is not Equal, apart from single keys and writers. */
+  private List<String> obstacles(CutoverOutcome end) throws InterruptedException {
+    List<String> obstacles =
+        new ArrayList<>(
+            end.shards().stream().flatMap(shard -> shard.doubts.stream()).distinct().toList());
+    if (end.any(Findings::mayLackKeys)) {
+      obstacles.add(first().target.evictionObstacle());
+    }
+    if (IntStream.range(0, shards.size())
+        .anyMatch(i -> !end.states().get(i).continues(shards.get(i).copy.first))) {
+      String restart = "The source may have restarted or failed over during the copy";
+      if (hasLostKeys || end.sum(Findings::extraKeys) > 0) {
+        obstacles.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
+      } else {
+        host.problem("warning: " + restart + ". The copy has the values that it has now.");
+      }
+    }
+    // Functions and indexes serve a whole server. Where keys stay, they may be another program's.
+    long sourceKeys = end.states().stream().mapToLong(SourceState::keys).sum();
+    boolean leavesKeys =
+        !first().scope.isWhole() && (sourceKeys > end.keys() || !first().target.isOurs());
+    for (String missing : missingFeatures(!leavesKeys)) {
+      if (leavesKeys) {
+        host.problem("warning: not copied: " + missing);
+      } else {
+        obstacles.add("not copied: " + missing);
+      }
+    }
+    return obstacles;
+  }
+
+  @Override
+  public void close() {
+    shards.forEach(ChangeReplicator::close);
+  }
+}

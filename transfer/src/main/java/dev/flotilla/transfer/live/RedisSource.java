@@ -1,0 +1,169 @@
+package dev.flotilla.transfer.live;
+
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RefusalException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * Finds out what there is to read in a source, and whether what was read is whole and current.
+ * Where that is not proven, a method returns a <em>doubt</em>: sentences with the cause and advice.
+ */
+public sealed class RedisSource permits OwnSource {
+  public static final String NO_MASTER =
+      "The source is a replica that does not hear its master, so its keys may be outdated.";
+  public static final String NO_MASTER_ADVICE =
+      "Copy from the master. If that is lost for good, first run REPLICAOF NO ONE at the replica.";
+
+  private static final int MAX_DATABASES = 1_024;
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  /** A minute, after which a replica itself gives its master up, unless told otherwise. */
+  private static final int MAX_POLLS = 240;
+
+  final RedisEndpoint server;
+  final RedisScope scope;
+
+  public RedisSource(RedisEndpoint server, RedisScope scope) {
+    this.server = server;
+    this.scope = scope;
+  }
+
+  /** Fails like a broken connection while the source loads its keys, so that callers wait. */
+  SourceState state() {
+    SourceState state = new SourceState(server.info(), server.connections());
+    if (state.isLoading()) {
+      throw new OutageException(server + " is loading its keys", null);
+    }
+    return state;
+  }
+
+  /**
+   * All databases of the scope that may have keys. INFO alone cannot tell: some servers list none,
+   * or only the first.
+   */
+  List<Integer> databases(SourceState state) {
+    Integer only = scope.database();
+    if (only != null) {
+      return List.of(only);
+    }
+    SortedSet<Integer> databases = state.listedDatabases();
+    boolean isListed = !databases.isEmpty();
+    databases.add(0);
+    // Some servers answer OK to any SELECT, and stay in their only database.
+    boolean hasMore = server.select(-1).isPresent();
+    for (int next = 1; hasMore && (!isListed || next < CommandContext.DATABASES); next++) {
+      Optional<String> refusal =
+          next < MAX_DATABASES ? server.select(next) : Optional.of("it has too many to scan");
+      if (refusal.isEmpty()) {
+        databases.add(next);
+      } else if (refusal.get().matches("(?i).*(out of range|invalid .*index|cluster mode).*")) {
+        hasMore = false;
+      } else if (!isListed) {
+        throw new RefusalException(
+            "%s lists no databases in INFO, and refused SELECT %d (%s). To copy only the first, end its URL with /0"
+                .formatted(server, next, refusal.get()));
+      }
+    }
+    return List.copyOf(databases);
+  }
+
+  /** A replica takes its link for good long after the master has become silent. */
+  Optional<String> awaitMaster(MigrationHost host) throws InterruptedException {
+    SourceState earlier = state();
+    SourceState now = earlier;
+    for (int polls = 0; polls < MAX_POLLS && !now.lacksItsMaster(); polls++) {
+      if (now.hasHeardItsMasterSince(earlier)) {
+        return Optional.empty();
+      }
+      host.sleep(PAUSE);
+      earlier = now;
+      now = state();
+    }
+    return Optional.of(NO_MASTER + " " + NO_MASTER_ADVICE);
+  }
+
+  /** Why a key that the source lacks in this state may exist all the same. */
+  Optional<String> doubt(SourceState now) {
+    if (now.lacksItsMaster()) {
+      return Optional.of(NO_MASTER + " " + NO_MASTER_ADVICE);
+    }
+    if (scope.slots() != null && !RedisScope.keeps(server.clusterNodes(), scope.slots())) {
+      return Optional.of(
+          "The source's slots move, or have moved. Copy every master again when they rest.");
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * A proxy may scan only one of its servers, and a server may hide keys from a user.
+   *
+   * @param seen how many keys a scan of the database has shown
+   * @param before the state in which that scan began
+   */
+  Optional<String> doubtOfScan(int database, long seen, SourceState before) {
+    if (!scope.prefix().isEmpty()) {
+      return Optional.empty();
+    }
+    OptionalLong listed = before.lastingKeys(database);
+    long counted = 0;
+    if (listed.isEmpty()) {
+      counted = server.in(database).ask("DBSIZE") instanceof Reply.Int size ? size.value() : 0;
+    } else if (seen < listed.getAsLong()) {
+      counted = Math.min(listed.getAsLong(), state().lastingKeys(database).orElse(0));
+    }
+    return seen >= counted
+        ? Optional.empty()
+        : Optional.of(
+            "The source's SCAN showed %,d of the %,d keys that it counts in database %d. Copy from the server itself, as a user who sees all keys."
+                .formatted(seen, counted, database));
+  }
+
+  /** Counts the keys of a database; 0 if the server refuses. */
+  long size(int database) {
+    return server.select(database).isEmpty()
+            && server.in(database).ask("DBSIZE") instanceof Reply.Int size
+        ? size.value()
+        : 0;
+  }
+
+  /** Counts the keys of each database that has some, and that the scope leaves out. */
+  Map<Integer, Long> databasesLeftOut() {
+    Map<Integer, Long> sizes = new TreeMap<>();
+    if (scope.database() != null) {
+      SourceState state = state();
+      state.listedDatabases().forEach(database -> sizes.put(database, state.keys(database)));
+      // Some servers answer OK to any SELECT, and stay in their only database.
+      if (server.select(-1).isPresent()) {
+        IntStream.range(0, CommandContext.DATABASES)
+            .filter(database -> !scope.has(database))
+            .forEach(database -> sizes.computeIfAbsent(database, this::size));
+      }
+      sizes
+          .entrySet()
+          .removeIf(database -> database.getValue() == 0 || scope.has(database.getKey()));
+    }
+    return sizes;
+  }
+
+  /** Waits until every acknowledged write has reached the change feed's source. */
+  void awaitAcknowledgedWrites() {}
+
+  /** Counts the keys of the scope's databases. */
+  long countKeys() {
+    SourceState state = state();
+    return databases(state).stream()
+        .mapToLong(database ->
+            state.listedDatabases().contains(database) ? state.keys(database) : size(database))
+        .sum();
+  }
+}

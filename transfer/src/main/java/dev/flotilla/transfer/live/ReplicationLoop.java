@@ -1,0 +1,121 @@
+package dev.flotilla.transfer.live;
+
+import dev.flotilla.transfer.CopyProgress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** Shares one thread between the passes over all keys and the changes of all shards. */
+final class ReplicationLoop {
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+  private static final Duration STOP_POLL = Duration.ofMillis(20);
+
+  /** A round that takes longer shows that changes come about as fast as they are copied. */
+  private static final Duration CAUGHT_UP = Duration.ofSeconds(2);
+
+  private static final int MAX_ROUNDS_TO_CATCH_UP = 10;
+
+  private final List<ChangeReplicator> shards;
+  private final MigrationHost host;
+  private long endedAtNanos;
+  private long roundNanos;
+
+  ReplicationLoop(List<ChangeReplicator> shards, MigrationHost host) {
+    this.shards = shards;
+    this.host = host;
+    this.endedAtNanos = host.nanoTime();
+  }
+
+  /** Is called between the batches of a pass, which keeps at least a third of the time. */
+  void replicateIfDue() throws InterruptedException {
+    if (host.nanoTime() - endedAtNanos >= Math.max(INTERVAL.toNanos(), roundNanos / 2)) {
+      replicate();
+    }
+  }
+
+  private void replicate() throws InterruptedException {
+    long start = host.nanoTime();
+    for (ChangeReplicator shard : shards) {
+      shard.collect(false);
+      shard.repair(false);
+    }
+    endedAtNanos = host.nanoTime();
+    roundNanos = endedAtNanos - start;
+  }
+
+  /**
+   * Verifies the shards, tells the operator when to stop the writers, and follows the changes until
+   * then.
+   */
+  void follow(BooleanSupplier isStopped, Runnable beforePrompt) throws InterruptedException {
+    CopyProgress progress = host.progress("changes");
+    long shownChanges = 0;
+    boolean hasPrompted = false;
+    for (int slowRounds = 0; !isStopped.getAsBoolean(); ) {
+      if (shards.stream().anyMatch(ChangeReplicator::needsComparison)) {
+        hasPrompted &= obstacle().isPresent();
+        compare(isStopped);
+      }
+      replicate();
+      boolean isReady =
+          obstacle().isPresent() || shards.stream().noneMatch(ChangeReplicator::needsComparison);
+      if (!hasPrompted
+          && isReady
+          && (roundNanos < CAUGHT_UP.toNanos() || ++slowRounds >= MAX_ROUNDS_TO_CATCH_UP)) {
+        beforePrompt.run();
+        prompt();
+        hasPrompted = true;
+      }
+      long changes = shards.stream().mapToLong(ChangeReplicator::changes).sum();
+      if (changes > shownChanges) {
+        shownChanges = changes;
+        progress.update(changes, 0);
+      }
+      do {
+        host.sleep(STOP_POLL);
+      } while (!isStopped.getAsBoolean()
+          && host.nanoTime() - endedAtNanos + roundNanos < INTERVAL.toNanos());
+    }
+  }
+
+  /** Returns why all keys must be compared after the stop. */
+  Optional<String> obstacle() {
+    return shards.stream().flatMap(shard -> shard.obstacle().stream()).findFirst();
+  }
+
+  private void compare(BooleanSupplier isStopped) throws InterruptedException {
+    if (obstacle().isEmpty()) {
+      host.prompt("Verifying all keys. Let the writers run.");
+    }
+    List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
+    PassProgress progress = new PassProgress(host.progress("compared"), due);
+    for (ChangeReplicator shard : due) {
+      shard.compareAll(keys -> {
+        progress.advance(keys);
+        replicateIfDue();
+        // After an early stop, finishing this pass is still the shortest way, if it can count.
+        return !isStopped.getAsBoolean() || obstacle().isEmpty();
+      });
+    }
+  }
+
+  private void prompt() {
+    if (roundNanos >= CAUGHT_UP.toNanos()) {
+      host.problem(
+          "warning: the copy stays about %s behind the writers."
+              .formatted(CopyProgress.rounded(Duration.ofNanos(roundNanos))));
+    }
+    for (ChangeReplicator shard : shards) {
+      Duration cost = shard.dirty.costOfLargeKeys();
+      if (cost.compareTo(CAUGHT_UP) >= 0) {
+        host.problem(
+            "warning: large keys keep changing, such as %s. They take about %s after the stop."
+                .formatted(
+                    MigrationReport.describe(shard.dirty.slowestKey().orElseThrow()),
+                    CopyProgress.rounded(cost)));
+      }
+    }
+    host.prompt("Changes follow. Stop the source's writers, then press Ctrl-C.");
+  }
+}

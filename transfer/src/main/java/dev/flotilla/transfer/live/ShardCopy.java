@@ -1,0 +1,255 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.DeltaSync;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisReplies;
+import dev.flotilla.transfer.resp.RefusalException;
+import dev.flotilla.transfer.resp.RespKey;
+import dev.flotilla.transfer.resp.RespTarget;
+import dev.flotilla.transfer.resp.RespWriter;
+import dev.flotilla.transfer.resp.TargetClock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Copies and compares batches of keys between two servers, and retries through outages. It only
+ * reads the source. A Redis Cluster has one of these for each master.
+ */
+public final class ShardCopy implements AutoCloseable {
+  private static final int MAX_BATCH_KEYS = 1_000;
+  private static final int FIRST_BATCH_KEYS = 125;
+
+  /** A whole pipeline is sent before its replies are read, so it must fit the sockets' buffers. */
+  private static final int MAX_BATCH_NAME_BYTES = 128 << 10;
+
+  private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  /** Work that is safe to repeat from its start. */
+  interface Step<T> {
+    T run() throws InterruptedException;
+  }
+
+  interface BatchVisitor {
+    /** Returns whether further batches are wanted. */
+    boolean visit(List<ByteString> keys) throws InterruptedException;
+  }
+
+  final RedisSource source;
+  final CopyTarget target;
+  final RedisScope scope;
+
+  /** The source when the copy began. */
+  final SourceState first;
+
+  private final MigrationHost host;
+  private BiConsumer<Integer, RespKey> readKeys = (_, _) -> {};
+  private int batchKeys = FIRST_BATCH_KEYS;
+  private long outages;
+
+  /** The source that has named the keys at hand, by a scan or by notifications. */
+  private SourceState naming;
+
+  /** True if the source has restarted or failed over since {@link #naming}. */
+  private boolean isReplaced;
+
+  public ShardCopy(RedisSource source, SourceState first, CopyTarget target, MigrationHost host) {
+    this.source = source;
+    this.target = target;
+    this.scope = source.scope;
+    this.first = first;
+    this.naming = first;
+    this.host = host;
+  }
+
+  /** Tells the listener of each key that is read at the source from now on. */
+  void onRead(BiConsumer<Integer, RespKey> listener) {
+    readKeys = listener;
+  }
+
+  /** Repeats a step while a server restarts or has no leader. */
+  <T> T retrying(Step<T> step) throws InterruptedException {
+    long firstFailure = 0;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return step.run();
+      } catch (OutageException e) {
+        outages++;
+        if (attempt == 1) {
+          firstFailure = host.nanoTime();
+          host.problem(
+              "%s; trying again for up to %d minutes"
+                  .formatted(e.getMessage(), MAX_OUTAGE.toMinutes()));
+        } else if (host.nanoTime() - firstFailure > MAX_OUTAGE.toNanos()) {
+          throw new RefusalException(String.valueOf(e.getMessage()), e);
+        } else if (host.nanoTime() - firstFailure > RedisLink.CALL_TIMEOUT.toNanos()) {
+          close(); // a new connection may reach a server that works
+        }
+        host.sleep(PAUSE);
+      }
+    }
+  }
+
+  SourceState state() throws InterruptedException {
+    return retrying(source::state);
+  }
+
+  /** Marks the start of a scan: a key that this incarnation of the source lacks was deleted. */
+  SourceState beginNaming() throws InterruptedException {
+    naming = state();
+    isReplaced = false;
+    return naming;
+  }
+
+  boolean isReplaced() {
+    return isReplaced;
+  }
+
+  /** Makes keys what they are in the source, which may lack them. Returns why some are not. */
+  Map<ByteString, String> write(int database, List<ByteString> keys) throws InterruptedException {
+    return write(database, keys, _ -> false);
+  }
+
+  /**
+   * @param setsAside selects keys that the caller writes in another way
+   */
+  Map<ByteString, String> write(int database, List<ByteString> keys, Predicate<RespKey> setsAside)
+      throws InterruptedException {
+    return retrying(() -> {
+      TargetClock clock = targetClock();
+      List<RespKey> read = new ArrayList<>(open(database, keys, clock));
+      if (database >= target.databases()) {
+        return read.stream()
+            .filter(key -> !key.isAbsent())
+            .collect(Collectors.toMap(RespKey::name, _ -> target.lacksDatabase(), (one, _) -> one));
+      }
+      // A key that one source has named and the next one lacks was lost, not deleted.
+      if (read.stream().anyMatch(RespKey::isAbsent) && !source.state().continues(naming)) {
+        isReplaced = true;
+        read.removeIf(RespKey::isAbsent);
+      }
+      read.removeIf(setsAside);
+      return RespTarget.copy(database, read, writer(database, clock));
+    });
+  }
+
+  DeltaSync.Result writeDelta(DatabaseKey key, boolean keepsOldEntries)
+      throws InterruptedException {
+    long outagesBefore = outages;
+    return retrying(() -> {
+      TargetClock clock = targetClock();
+      RespKey original = open(key.database(), List.of(key.name()), clock).getFirst();
+      // An interrupted attempt may have left gaps among the entries.
+      return DeltaSync.run(
+          original,
+          keepsOldEntries && outages == outagesBefore,
+          target.server().in(key.database()),
+          writer(key.database(), clock));
+    });
+  }
+
+  List<ByteString> differing(int database, List<ByteString> keys) throws InterruptedException {
+    return retrying(() -> {
+      List<RespKey> originals = open(database, keys, host::currentTimeMillis);
+      if (database >= target.databases()) {
+        return originals.stream().filter(key -> !key.isAbsent()).map(RespKey::name).toList();
+      }
+      List<RespKey> copies = RespKey.openCopies(target.server().in(database), originals);
+      return IntStream.range(0, keys.size())
+          .filter(i -> !originals.get(i).matches(copies.get(i)))
+          .mapToObj(keys::get)
+          .toList();
+    });
+  }
+
+  /** Returns the hashes among these keys that have expiring fields, each with a reason. */
+  Map<ByteString, String> expiringFields(int database, List<ByteString> keys, SourceState state)
+      throws InterruptedException {
+    return retrying(() ->
+        MissingFeatures.mayExpireFields(source.server.in(database), state, database)
+            ? MissingFeatures.expiringFields(source.server.in(database), keys)
+            : Map.of());
+  }
+
+  /** Returns those of the target's keys that are not about to expire. */
+  List<ByteString> lastingInTarget(int database, List<ByteString> keys)
+      throws InterruptedException {
+    return retrying(() ->
+        RespKey.open(target.server().in(database), keys, host::currentTimeMillis).stream()
+            .filter(key -> !key.isGoneOrAboutTo())
+            .map(RespKey::name)
+            .toList());
+  }
+
+  private List<RespKey> open(int database, List<ByteString> names, LongSupplier clock) {
+    List<RespKey> keys = RespKey.open(source.server.in(database), names, clock);
+    keys.forEach(key -> readKeys.accept(database, key));
+    // Values that find no room are transferred twice, so batches follow their size.
+    long fitting = keys.stream().filter(key -> !key.lackedRoom()).count();
+    if (fitting < keys.size() - 1) {
+      batchKeys = (int) Math.max(1, fitting / 2);
+    } else if (keys.size() >= batchKeys) {
+      batchKeys = Math.min(MAX_BATCH_KEYS, batchKeys + 1 + batchKeys / 4);
+    }
+    return keys;
+  }
+
+  private TargetClock targetClock() {
+    return new TargetClock(target.server().ask("TIME"), host::nanoTime, host.currentTimeMillis());
+  }
+
+  private RespWriter writer(int database, TargetClock clock) {
+    return new RespWriter(
+        target.server().in(database), target.maxValueBytes(), target.isOurs(), clock);
+  }
+
+  /** Returns how many keys the server has shown; -1 if the visitor has ended the scan. */
+  long scan(RedisEndpoint server, int database, BatchVisitor visitor) throws InterruptedException {
+    long seen = 0;
+    String cursor = "0";
+    do {
+      // Redis returns a few more keys than it is asked for, and they should still be one batch.
+      Object[] scan = {"SCAN", cursor, "MATCH", scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20};
+      Reply page = retrying(() -> server.in(database).call(scan));
+      List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
+      seen += all.size();
+      if (!inBatches(all.stream().filter(scope::hasName).toList(), visitor)) {
+        return -1;
+      }
+      cursor = RedisReplies.text(RedisReplies.item(page, 0));
+    } while (!cursor.equals("0"));
+    return seen;
+  }
+
+  /** Returns false if the visitor has stopped. */
+  boolean inBatches(List<ByteString> keys, BatchVisitor visitor) throws InterruptedException {
+    for (int from = 0, to = 0; from < keys.size(); from = to) {
+      for (long bytes = 0;
+          to < keys.size() && to - from < batchKeys && bytes < MAX_BATCH_NAME_BYTES;
+          to++) {
+        bytes += keys.get(to).size();
+      }
+      if (!visitor.visit(keys.subList(from, to))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void close() {
+    source.server.close();
+    target.server().close();
+  }
+}

@@ -1,0 +1,123 @@
+package dev.flotilla.transfer.live;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+
+/** Finishes verified shards after the stop, by comparing only the keys that may have changed. */
+final class ShortCutover {
+  /** The work may take only milliseconds, in which a forgotten writer would not show. */
+  private static final Duration MIN_OBSERVATION = Duration.ofMillis(500);
+
+  private static final int MAX_GROUP_ROUNDS = 3;
+
+  /** Keys go on expiring, so a few further rounds of repairs do not prove a writer. */
+  private static final int MAX_REPAIR_ROUNDS = 8;
+
+  private final List<ChangeReplicator> shards;
+  private final MigrationHost host;
+  private boolean isStillWritten;
+
+  ShortCutover(List<ChangeReplicator> shards, MigrationHost host) {
+    this.shards = shards;
+    this.host = host;
+  }
+
+  /**
+   * Call after the changes from before the stop were collected.
+   *
+   * @return empty if only a comparison of all keys can decide
+   */
+  Optional<CutoverOutcome> run() throws InterruptedException {
+    long startNanos = host.nanoTime();
+    long repairsBefore = sum(shard -> shard.dirty.repairs());
+    for (ChangeReplicator shard : shards) {
+      shard.recheckFindings();
+    }
+    List<SourceState> states = inspect();
+    for (int round = 1; !isStillWritten; round++) {
+      long updatesBefore = sum(shard -> shard.dirty.updates());
+      shards.forEach(ChangeReplicator::markStreamsWithGroups);
+      if (!repairAll()) {
+        return Optional.empty();
+      }
+      boolean foundNothing = sum(shard -> shard.dirty.updates()) == updatesBefore;
+      host.sleep(MIN_OBSERVATION.minusNanos(host.nanoTime() - startNanos));
+      collect();
+      if (!repairAll()) {
+        return Optional.empty();
+      }
+      List<SourceState> before = states;
+      states = inspect();
+      if (!mayHaveSilentWrites(before, states) || (round > 1 && foundNothing)) {
+        break;
+      }
+      isStillWritten |= round == MAX_GROUP_ROUNDS;
+    }
+    List<Findings> found = shards.stream().map(ChangeReplicator::found).toList();
+    if (found.stream().anyMatch(Findings::mayLackKeys)) {
+      return Optional.empty();
+    }
+    // No server counts the keys of a prefix, so their number is that of the last full comparison.
+    long counted =
+        shards.getFirst().copy.scope.prefix().isEmpty()
+            ? PassProgress.countKeys(shards)
+            : sum(shard -> shard.found().keys);
+    return Optional.of(
+        new CutoverOutcome(
+            found,
+            states,
+            counted,
+            sum(shard -> shard.dirty.repairs()) - repairsBefore,
+            0,
+            sum(ChangeReplicator::deletedKeys),
+            isStillWritten));
+  }
+
+  /** Returns false if a shard is no longer verified, or its keys do not settle. */
+  private boolean repairAll() throws InterruptedException {
+    for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
+      for (ChangeReplicator shard : shards) {
+        shard.repair(true);
+      }
+      if (shards.stream().allMatch(shard -> shard.dirty.isEmpty())) {
+        return isVerified();
+      }
+      collect();
+    }
+    return isStillWritten;
+  }
+
+  private boolean isVerified() {
+    return shards.stream().allMatch(ChangeReplicator::isVerified);
+  }
+
+  private void collect() throws InterruptedException {
+    for (ChangeReplicator shard : shards) {
+      isStillWritten |= shard.collect(true);
+    }
+  }
+
+  private List<SourceState> inspect() throws InterruptedException {
+    List<SourceState> states = new ArrayList<>();
+    for (ChangeReplicator shard : shards) {
+      states.add(new KeyspacePass(shard.copy, shard.found(), false).inspect());
+    }
+    return states;
+  }
+
+  /** Consumers send no notifications, so only the source's count of writes can rule them out. */
+  private boolean mayHaveSilentWrites(List<SourceState> before, List<SourceState> after) {
+    return IntStream.range(0, shards.size())
+        .anyMatch(i ->
+            shards.get(i).hasStreamsWithGroups()
+                && (!after.get(i).countsWrites() || after.get(i).wasWrittenSince(before.get(i))));
+  }
+
+  private long sum(ToLongFunction<ChangeReplicator> count) {
+    return shards.stream().mapToLong(count).sum();
+  }
+}

@@ -1,0 +1,141 @@
+package dev.flotilla.transfer.resp;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.redis.resp.Reply;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Parses RESP2 replies. Whatever a server holds, the replies of one pipeline take bounded memory.
+ */
+final class BoundedReplyReader {
+  static final Reply NO_ROOM = Reply.error("ERR the reply is too large");
+
+  private static final long PIPELINE_BYTES = 16 << 20;
+  private static final int ITEM_BYTES = 64;
+  private static final int BUFFER_BYTES = 64 << 10;
+  private static final int MAX_DEPTH = 8;
+
+  private final InputStream in;
+  private final int maxStringBytes;
+  private final byte[] buffer = new byte[BUFFER_BYTES];
+  private final byte[] line = new byte[BUFFER_BYTES];
+  private int next;
+  private int end;
+  private long room;
+
+  /**
+   * @param maxStringBytes a longer string is cut after one more byte, so it is still too long
+   */
+  BoundedReplyReader(InputStream in, int maxStringBytes) {
+    this.in = in;
+    this.maxStringBytes = maxStringBytes;
+  }
+
+  void resetRoom() {
+    room = PIPELINE_BYTES;
+  }
+
+  /** Skips a reply for which no room is left, and returns {@link #NO_ROOM} in its place. */
+  Reply next() throws IOException {
+    long before = room;
+    Reply reply = read(0);
+    if (room >= 0) {
+      return reply;
+    }
+    room = before;
+    return NO_ROOM;
+  }
+
+  private Reply read(int depth) throws IOException {
+    if (depth > MAX_DEPTH) {
+      throw notRedis();
+    }
+    return switch (nextByte()) {
+      case '+' -> new Reply.Status(ByteString.copyFrom(line, 0, readLine()));
+      case '-' -> new Reply.Failure(ByteString.copyFrom(line, 0, readLine()));
+      case ':' -> Reply.integer(number());
+      case '$' -> string(number());
+      case '*' -> array(number(), depth);
+      default -> throw notRedis();
+    };
+  }
+
+  private Reply string(long length) throws IOException {
+    if (length < 0) {
+      return Reply.NULL;
+    }
+    int wanted = (int) Math.min(length, maxStringBytes + 1L);
+    room -= wanted;
+    byte[] kept = new byte[room < 0 ? 0 : wanted];
+    for (long done = 0; done < length + 2; ) {
+      fill();
+      int step = (int) Math.min(length + 2 - done, end - next);
+      if (done < kept.length) {
+        System.arraycopy(buffer, next, kept, (int) done, Math.min(step, kept.length - (int) done));
+      }
+      next += step;
+      done += step;
+    }
+    return Reply.bulk(UnsafeByteOperations.unsafeWrap(kept));
+  }
+
+  private Reply array(long length, int depth) throws IOException {
+    List<Reply> items = new ArrayList<>();
+    for (long i = 0; i < length; i++) {
+      room -= ITEM_BYTES;
+      Reply item = read(depth + 1);
+      if (room >= 0) {
+        items.add(item);
+      }
+    }
+    return Reply.array(items);
+  }
+
+  private long number() throws IOException {
+    try {
+      return Long.parseLong(new String(line, 0, readLine(), StandardCharsets.ISO_8859_1));
+    } catch (NumberFormatException e) {
+      throw notRedis();
+    }
+  }
+
+  /** Reads into {@link #line}, and returns the length. */
+  private int readLine() throws IOException {
+    int length = 0;
+    for (byte one = nextByte(); one != '\r'; one = nextByte()) {
+      if (length == line.length) {
+        throw notRedis();
+      }
+      line[length++] = one;
+    }
+    if (nextByte() != '\n') {
+      throw notRedis();
+    }
+    return length;
+  }
+
+  private byte nextByte() throws IOException {
+    fill();
+    return buffer[next++];
+  }
+
+  private void fill() throws IOException {
+    if (next == end) {
+      next = 0;
+      end = Math.max(0, in.read(buffer));
+      if (end == 0) {
+        throw new EOFException();
+      }
+    }
+  }
+
+  private static IOException notRedis() {
+    return new IOException("the answer is not in Redis's protocol");
+  }
+}

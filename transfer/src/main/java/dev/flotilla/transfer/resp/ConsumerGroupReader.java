@@ -1,0 +1,99 @@
+package dev.flotilla.transfer.resp;
+
+import static dev.flotilla.transfer.resp.RedisReplies.bytes;
+import static dev.flotilla.transfer.resp.RedisReplies.integer;
+import static dev.flotilla.transfer.resp.RedisReplies.item;
+import static dev.flotilla.transfer.resp.RedisReplies.text;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/** Reads the consumer groups of one stream, each followed by its consumers and pending entries. */
+final class ConsumerGroupReader {
+  private static final int PAGE = 1_000;
+
+  private final RedisLink link;
+  private final ByteString key;
+  private final LongSupplier clockMillis;
+  private final Consumer<Reply> refusals;
+
+  /**
+   * @param clockMillis turns idle times into delivery times
+   */
+  ConsumerGroupReader(
+      RedisLink link, ByteString key, LongSupplier clockMillis, Consumer<Reply> refusals) {
+    this.link = link;
+    this.key = key;
+    this.clockMillis = clockMillis;
+    this.refusals = refusals;
+  }
+
+  void read(long entriesAdded, Consumer<Element> elements) {
+    for (Reply described : list("XINFO", "GROUPS", key)) {
+      Map<String, Reply> fields = RedisReplies.fields(described);
+      ByteString group = bytes(fields.getOrDefault("name", Reply.NULL));
+      // Redis 8.8 caps the counter at the entries added, so a higher one could not be copied.
+      long read =
+          fields.get("entries-read") instanceof Reply.Int count
+              ? Math.min(count.value(), entriesAdded)
+              : -1;
+      elements.accept(
+          new Element.Group(
+              group,
+              RedisReplies.streamId(fields.getOrDefault("last-delivered-id", Reply.NULL)),
+              read));
+      if (!Reply.ZERO.equals(fields.get("consumers"))) {
+        readConsumers(group, elements);
+      }
+      if (!Reply.ZERO.equals(fields.get("pending"))) {
+        readPending(group, elements);
+      }
+    }
+  }
+
+  private void readConsumers(ByteString group, Consumer<Element> elements) {
+    for (Reply consumer : list("XINFO", "CONSUMERS", key, group)) {
+      ByteString name = bytes(RedisReplies.fields(consumer).getOrDefault("name", Reply.NULL));
+      // Entries that XNACK has returned have no consumer. In a copy, one without a name owns them.
+      if (!name.isEmpty()) {
+        elements.accept(new Element.Consumer(group, name, clockMillis.getAsLong(), -1));
+      }
+    }
+  }
+
+  private void readPending(ByteString group, Consumer<Element> elements) {
+    for (String from = "-"; from != null; ) {
+      List<? extends Reply> entries = list("XPENDING", key, group, from, "+", PAGE);
+      long now = clockMillis.getAsLong();
+      Id id = Id.MIN;
+      for (Reply entry : entries) {
+        id = RedisReplies.streamId(item(entry, 0));
+        ByteString owner =
+            item(entry, 1) instanceof Reply.Bulk name ? name.value() : ByteString.EMPTY;
+        long idle = integer(item(entry, 2)); // negative after XNACK: anybody may claim it at once
+        elements.accept(
+            new Element.Pending(
+                group, id, owner, idle < 0 ? 0 : now - idle, integer(item(entry, 3))));
+      }
+      from = entries.size() < PAGE ? null : ElementPage.after(id);
+    }
+  }
+
+  private List<? extends Reply> list(Object... words) {
+    Reply reply = link.ask(words);
+    if (!(reply instanceof Reply.Failure)) {
+      return RedisReplies.items(reply);
+    }
+    // A group that is destroyed while it is read counts as empty, until that change is copied.
+    if (!text(reply).startsWith("NOGROUP")) {
+      refusals.accept(reply);
+    }
+    return List.of();
+  }
+}

@@ -1,0 +1,173 @@
+package dev.flotilla.transfer.resp;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings the copy of a large collection up to date by writing only the elements that differ.
+ * Notifications name keys and not elements, so both sides are still read, except for the old
+ * entries of a stream that has only grown or been trimmed.
+ */
+public final class DeltaSync {
+  /** What the copy is like afterwards. */
+  public enum Result {
+    WAS_EQUAL,
+    UPDATED,
+    /** The source has probably changed while it was read. */
+    DIFFERS,
+    /** The key must be copied whole. */
+    FAILED
+  }
+
+  /** Two sets of this many hashes take a quarter of the heap. */
+  private static final int MAX_ELEMENTS =
+      (int) Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 64);
+
+  private static final long MAX_SURPLUS_BYTES = 16 << 20;
+  private static final int ELEMENT_OVERHEAD_BYTES = 128;
+
+  private final RespKey original;
+  private final ByteString name;
+  private final KeyType type;
+  private final RedisLink target;
+  private final RespWriter writer;
+  private final ElementHashes wanted = new ElementHashes(MAX_ELEMENTS);
+  private final List<Element> surplus = new ArrayList<>();
+  private long surplusBytes;
+  private @Nullable String start = ElementPage.START;
+
+  private DeltaSync(RespKey original, KeyType type, RedisLink target, RespWriter writer) {
+    this.original = original;
+    this.name = original.name();
+    this.type = type;
+    this.target = target;
+    this.writer = writer;
+  }
+
+  /**
+   * @param keepsOldEntries whether a stream's entries are known to be unchanged but for trimming
+   */
+  public static Result run(
+      RespKey original, boolean keepsOldEntries, RedisLink target, RespWriter writer) {
+    KeyType type = original.type();
+    // The elements of a list have no names by which they could be matched.
+    return type == null || type == KeyType.STRING || type == KeyType.LIST
+        ? Result.FAILED
+        : new DeltaSync(original, type, target, writer)
+            .run(keepsOldEntries && type == KeyType.STREAM);
+  }
+
+  private Result run(boolean skipsOldEntries) {
+    RespKey copy = openCopy();
+    if (copy.type() != type || (!skipsOldEntries && original.size() > MAX_ELEMENTS)) {
+      return Result.FAILED;
+    }
+    if (skipsOldEntries) {
+      start = ElementPage.after(copy.stream().header().lastId());
+    }
+    ElementHashes present = new ElementHashes(MAX_ELEMENTS);
+    read(copy, element -> present.add(hash(element)));
+    if (!present.seal()) {
+      return Result.FAILED;
+    }
+    boolean hasSameMetadata = original.matchesMetadata(copy);
+    writeMissing(present, hasSameMetadata, copy);
+    if (!wanted.seal() || hasFailed()) {
+      return Result.FAILED;
+    }
+    return hasSameMetadata && wanted.hasSameHashes(present)
+        ? Result.WAS_EQUAL
+        : removeSurplusAndVerify();
+  }
+
+  private void writeMissing(ElementHashes present, boolean hasSameMetadata, RespKey copy) {
+    if (original.expiresAtMillis() == 0 && copy.expiresAtMillis() != 0) {
+      writer.send(name, "PERSIST", name);
+    }
+    writer.expire(name, original.expiresAtMillis());
+    Consumer<Element> write =
+        element -> {
+          long hash = hash(element);
+          wanted.add(hash);
+          if (present.indexOf(hash) < 0) {
+            writer.add(name, type, element);
+          }
+        };
+    original.readPages(start, write);
+    boolean setsHeader = type == KeyType.STREAM && !hasSameMetadata;
+    if (setsHeader) {
+      writer.setHeader(name, original.stream().header());
+    }
+    original.readGroups(write);
+    if (setsHeader) {
+      // Trimming comes last, because only an entry that exists can become pending.
+      Id first = original.stream().firstId();
+      writer.send(
+          name, "XTRIM", name, first == null ? "MAXLEN" : "MINID", first == null ? "0" : first);
+    }
+    writer.flush();
+  }
+
+  private Result removeSurplusAndVerify() {
+    BitSet found = new BitSet();
+    RespKey copy = openCopy();
+    read(
+        copy,
+        element -> {
+          int index = wanted.indexOf(hash(element));
+          if (index >= 0) {
+            found.set(index);
+          } else if (surplusBytes <= MAX_SURPLUS_BYTES) {
+            surplus.add(element);
+            surplusBytes += element.bytes() + ELEMENT_OVERHEAD_BYTES;
+          }
+        });
+    if (surplusBytes > MAX_SURPLUS_BYTES || copy.type() != type) {
+      return Result.FAILED;
+    }
+    // XDEL raises the highest deleted id, which XSETID cannot reset. An entry above the source's
+    // was
+    // trimmed during the read, and goes with that change.
+    Id maxDeleted = original.stream().header().maxDeletedId();
+    boolean leavesEntries =
+        original.stream().header().entriesAdded() >= 0
+            && surplus.removeIf(element ->
+                element instanceof Element.Entry entry && entry.id().compareTo(maxDeleted) > 0);
+    surplus.reversed().forEach(element -> writer.remove(name, element));
+    writer.flush();
+    if (hasFailed()) {
+      return Result.FAILED;
+    }
+    return !leavesEntries
+            && found.cardinality() == wanted.size()
+            && original.matchesMetadata(surplus.isEmpty() ? copy : openCopy())
+        ? Result.UPDATED
+        : Result.DIFFERS;
+  }
+
+  private boolean hasFailed() {
+    return original.type() == null
+        || !writer.failures().isEmpty()
+        || !writer.withoutGroups().isEmpty();
+  }
+
+  private RespKey openCopy() {
+    return original.reopenAt(target);
+  }
+
+  private void read(RespKey copy, Consumer<Element> elements) {
+    copy.readPages(start, elements);
+    copy.readGroups(elements);
+  }
+
+  private long hash(Element element) {
+    return ElementHashes.hash(type, element, 0);
+  }
+}

@@ -1,0 +1,110 @@
+package dev.flotilla.transfer.resp;
+
+import com.dynatrace.hash4j.hashing.HashStream64;
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyType;
+import java.util.Arrays;
+
+/**
+ * A set of 64-bit hashes of elements, in eight bytes each. All are added before any is looked up.
+ */
+final class ElementHashes {
+  private static final Hasher64 HASHER = Hashing.komihash5_0();
+  private static final ByteString HYPERLOGLOG = ByteString.copyFromUtf8("HYLL");
+  private static final int CACHE_START = 8;
+  private static final int CACHE_END = 16;
+
+  private final int maxSize;
+  private long[] hashes = new long[16];
+  private int size;
+  private boolean hasOverflowed;
+
+  ElementHashes(int maxSize) {
+    this.maxSize = maxSize;
+  }
+
+  /** Hashes what an equal copy has too, which leaves out the times of consumer groups. */
+  static long hash(KeyType type, Element element, long position) {
+    HashStream64 hash = HASHER.hashStream().putLong(position);
+    switch (element) {
+      case Element.Value(ByteString value) ->
+          put(hash, type == KeyType.STRING ? withoutCachedCount(value) : value);
+      case Element.Field(ByteString name, ByteString value) -> put(hash, name, value);
+      // Some encodings of Redis store -0 as 0.
+      case Element.Scored(ByteString member, double score) ->
+          put(hash.putDouble(score + 0.0), member);
+      case Element.Entry entry -> {
+        put(hash, 'e', entry.id());
+        entry.fields().forEach(field -> put(hash, field.name(), field.value()));
+      }
+      case Element.Group group -> {
+        put(hash, 'g', group.lastId());
+        put(hash.putLong(group.entriesRead()), group.group());
+      }
+      case Element.Consumer consumer -> put(hash.putChar('c'), consumer.group(), consumer.name());
+      case Element.Pending pending -> {
+        put(hash, 'p', pending.id());
+        put(hash.putLong(pending.deliveries()), pending.group(), pending.consumer());
+      }
+    }
+    return hash.getAsLong();
+  }
+
+  /** PFCOUNT caches its result within the string, without a notification. */
+  private static ByteString withoutCachedCount(ByteString string) {
+    return string.size() > CACHE_END && string.byteAt(0) == 'H' && string.startsWith(HYPERLOGLOG)
+        ? string.substring(0, CACHE_START).concat(string.substring(CACHE_END))
+        : string;
+  }
+
+  private static void put(HashStream64 hash, ByteString... words) {
+    for (ByteString word : words) {
+      hash.putByteArray(word.toByteArray());
+    }
+  }
+
+  private static void put(HashStream64 hash, char kind, Id id) {
+    hash.putChar(kind).putLong(id.millis()).putLong(id.sequence());
+  }
+
+  void add(long hash) {
+    if (size == maxSize) {
+      hasOverflowed = true;
+      return;
+    }
+    if (size == hashes.length) {
+      hashes = Arrays.copyOf(hashes, Math.min(maxSize, 2 * size));
+    }
+    hashes[size++] = hash;
+  }
+
+  /** Sorts the hashes and drops repeated ones. Returns false if some found no room. */
+  boolean seal() {
+    Arrays.sort(hashes, 0, size);
+    int distinct = 0;
+    for (int i = 0; i < size; i++) {
+      if (distinct == 0 || hashes[i] != hashes[distinct - 1]) {
+        hashes[distinct++] = hashes[i];
+      }
+    }
+    size = distinct;
+    return !hasOverflowed;
+  }
+
+  /** Returns a negative number if the hash is absent. */
+  int indexOf(long hash) {
+    return Arrays.binarySearch(hashes, 0, size, hash);
+  }
+
+  int size() {
+    return size;
+  }
+
+  boolean hasSameHashes(ElementHashes other) {
+    return Arrays.equals(hashes, 0, size, other.hashes, 0, other.size);
+  }
+}

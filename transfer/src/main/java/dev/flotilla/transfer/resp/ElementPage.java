@@ -1,0 +1,101 @@
+package dev.flotilla.transfer.resp;
+
+import static dev.flotilla.transfer.resp.RedisLink.command;
+import static dev.flotilla.transfer.resp.RedisReplies.bytes;
+import static dev.flotilla.transfer.resp.RedisReplies.item;
+import static dev.flotilla.transfer.resp.RedisReplies.strings;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.syntax.Floats;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The elements that one command has read from a key.
+ *
+ * @param next the cursor, index or stream id of the next page; null after the last
+ */
+record ElementPage(List<Element> elements, @Nullable String next) {
+  /** The first position in a key of any type. */
+  static final String START = "0";
+
+  /** A stream is read up to {@code lastId}, so that its entries fit its counters while it grows. */
+  static List<ByteString> request(KeyType type, ByteString key, String from, int count, Id lastId) {
+    return switch (type) {
+      case STRING, UNKNOWN -> command("GET", key);
+      case LIST -> command("LRANGE", key, from, Long.parseLong(from) + count - 1);
+      case ZSET -> command("ZRANGE", key, from, Long.parseLong(from) + count - 1, "WITHSCORES");
+      case SET -> command("SSCAN", key, from, "COUNT", count);
+      case HASH -> command("HSCAN", key, from, "COUNT", count);
+      case STREAM -> command("XRANGE", key, from, lastId, "COUNT", count);
+    };
+  }
+
+  /** Parses the reply to {@link #request} with these arguments. */
+  static ElementPage of(KeyType type, Reply reply, String from, int count) {
+    return switch (type) {
+      case STRING, UNKNOWN ->
+          new ElementPage(
+              reply instanceof Reply.Null ? List.of() : List.of(new Element.Value(bytes(reply))),
+              null);
+      case LIST -> indexed(values(reply), from, count);
+      case ZSET -> indexed(pairs(reply, ElementPage::scored), from, count);
+      case SET -> scanned(values(item(reply, 1)), reply);
+      case HASH -> scanned(pairs(item(reply, 1), Element.Field::new), reply);
+      case STREAM -> entries(reply, count);
+    };
+  }
+
+  private static ElementPage indexed(List<Element> elements, String from, int count) {
+    return new ElementPage(
+        elements, elements.size() < count ? null : Long.toString(Long.parseLong(from) + count));
+  }
+
+  private static ElementPage scanned(List<Element> elements, Reply reply) {
+    String cursor = bytes(item(reply, 0)).toStringUtf8();
+    return new ElementPage(elements, cursor.equals(START) ? null : cursor);
+  }
+
+  private static List<Element> values(Reply reply) {
+    return strings(reply).stream().<Element>map(Element.Value::new).toList();
+  }
+
+  private static <T> List<T> pairs(Reply reply, BiFunction<ByteString, ByteString, T> pair) {
+    List<ByteString> words = strings(reply);
+    List<T> pairs = new ArrayList<>();
+    for (int i = 0; i + 1 < words.size(); i += 2) {
+      pairs.add(pair.apply(words.get(i), words.get(i + 1)));
+    }
+    return pairs;
+  }
+
+  private static Element scored(ByteString member, ByteString score) {
+    return new Element.Scored(
+        member,
+        Floats.parseBound(score)
+            .orElseThrow(() -> new RefusalException("a server sent a score that is not a number")));
+  }
+
+  private static ElementPage entries(Reply reply, int count) {
+    List<Element> entries = new ArrayList<>();
+    Id last = Id.MIN;
+    for (Reply entry : RedisReplies.items(reply)) {
+      last = RedisReplies.streamId(item(entry, 0));
+      entries.add(new Element.Entry(last, pairs(item(entry, 1), Element.Field::new)));
+    }
+    return new ElementPage(entries, entries.size() < count ? null : after(last));
+  }
+
+  /**
+   * Returns the next id, because Redis before 6.2 has no exclusive ranges; null after the highest.
+   */
+  static @Nullable String after(Id id) {
+    return id.equals(Id.MAX) ? null : id.next().toString();
+  }
+}

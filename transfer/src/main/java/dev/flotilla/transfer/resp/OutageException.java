@@ -1,0 +1,12 @@
+package dev.flotilla.transfer.resp;
+
+import org.jspecify.annotations.Nullable;
+
+/** A server cannot be reached, or is not ready. A retry may succeed. */
+public final class OutageException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  public OutageException(String message, @Nullable Exception cause) {
+    super(message, cause);
+  }
+}

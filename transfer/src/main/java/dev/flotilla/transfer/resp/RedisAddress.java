@@ -1,0 +1,75 @@
+package dev.flotilla.transfer.resp;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.flotilla.transfer.TransferException;
+import java.net.URL;
+import java.net.URLDecoder;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A URL as Redis's clients take it. Neither its text nor an error shows the password.
+ *
+ * @param user empty = the default user
+ * @param database null = the URL names none
+ */
+public record RedisAddress(
+    boolean tls,
+    String host,
+    int port,
+    String user,
+    @Nullable String password,
+    @Nullable Integer database) {
+  private static final int DEFAULT_PORT = 6_379;
+  private static final Pattern URL =
+      Pattern.compile(
+          "(?i:(?:redis|valkey)(s)?)://(?:(?:([^:]*):)?(.*)@)?(\\[[\\p{XDigit}:.]+]|[\\w.-]+)(?::(\\d{1,5}))?"
+              + "(?:(?:/|/?\\?db=)(\\d{1,5})|/)?");
+
+  /**
+   * @throws TransferException when it is no such URL
+   */
+  public static RedisAddress parse(String option, String url) {
+    Matcher parts = URL.matcher(url);
+    if (!parts.matches()) {
+      throw malformed(option);
+    }
+    int port = parts.group(5) == null ? DEFAULT_PORT : Integer.parseInt(parts.group(5));
+    if (port < 1 || port > 65_535) {
+      throw malformed(option);
+    }
+    String password = decoded(option, parts.group(3));
+    return new RedisAddress(
+        parts.group(1) != null,
+        parts.group(4),
+        port,
+        decoded(option, parts.group(2)),
+        password.isEmpty() ? null : password,
+        parts.group(6) == null ? null : Integer.valueOf(parts.group(6)));
+  }
+
+  private static String decoded(String option, @Nullable String part) {
+    try {
+      return part == null ? "" : URLDecoder.decode(part.replace("+", "%2B"), UTF_8);
+    } catch (IllegalArgumentException quotesThePassword) {
+      throw malformed(option);
+    }
+  }
+
+  private static TransferException malformed(String option) {
+    return TransferException.usage(
+        option + " takes redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], or rediss:// for TLS.",
+        "In a password, write % as %25. Leave out a library's options after the ?.");
+  }
+
+  public RedisAddress withLogin(String name, @Nullable String secret) {
+    return new RedisAddress(tls, host, port, name, secret, database);
+  }
+
+  @Override
+  public String toString() {
+    return (tls ? "rediss://" : "redis://") + host + ":" + port;
+  }
+}

@@ -1,0 +1,218 @@
+package dev.flotilla.transfer.resp;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.text.OneLine;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** One connection that speaks RESP2. Whatever the server holds, its replies take bounded memory. */
+public final class RedisLink implements AutoCloseable {
+  public static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Stands for a reply that found no room. A smaller page may fit. */
+  public static final Reply NO_ROOM = BoundedReplyReader.NO_ROOM;
+
+  private static final int BUFFER_BYTES = 64 << 10;
+  private static final int MAX_HEADER_BYTES = 16;
+  private static final Set<String> TEMPORARY =
+      Set.of("TRYAGAIN", "TIMEOUT", "LOADING", "BUSY", "MASTERDOWN", "CLUSTERDOWN");
+  private static final Set<String> FATAL = Set.of("NOAUTH", "OOM", "MOVED", "ASK", "DENIED");
+
+  private final RedisAddress address;
+  private final Socket socket;
+  private final BoundedReplyReader in;
+  private final OutputStream out;
+  private final ByteBuffer unsent = ByteBuffer.allocate(BUFFER_BYTES);
+  private volatile boolean isBroken;
+
+  /**
+   * @param maxStringBytes a longer string is cut after one more byte, so it is still too long
+   */
+  public RedisLink(RedisAddress address, RedisTls tls, int maxStringBytes) {
+    this.address = address;
+
+    Socket plain = new Socket();
+    try {
+      int millis = (int) CALL_TIMEOUT.toMillis();
+      plain.connect(new InetSocketAddress(address.host(), address.port()), millis);
+      plain.setSoTimeout(millis);
+      plain.setTcpNoDelay(true);
+      socket = address.tls() ? tls.secure(plain, address) : plain;
+      in = new BoundedReplyReader(socket.getInputStream(), maxStringBytes);
+      out = socket.getOutputStream();
+    } catch (IOException e) {
+      closeQuietly(plain);
+      throw broken(e);
+    }
+  }
+
+  /** A command of byte strings, and of anything else as its text. */
+  public static List<ByteString> command(Object... words) {
+    List<ByteString> command = new ArrayList<>(words.length);
+    for (Object word : words) {
+      command.add(word instanceof ByteString raw ? raw : ByteString.copyFromUtf8(word.toString()));
+    }
+    return command;
+  }
+
+  public void logIn() {
+    String password = address.password();
+    if (password == null) {
+      return;
+    }
+    send(
+        List.of(
+            address.user().isEmpty()
+                ? command("AUTH", password)
+                : command("AUTH", address.user(), password)));
+    // Only the code is shown, because a server that lacks AUTH quotes its arguments.
+    if (receive() instanceof Reply.Failure failure) {
+      String refusal = "%s refused the login (%s)".formatted(address, code(failure));
+      if (TEMPORARY.contains(code(failure))) {
+        throw new OutageException(refusal, null);
+      }
+      throw new RefusalException(refusal);
+    }
+  }
+
+  /** The replies. An error among them concerns only its command. */
+  public List<Reply> pipeline(List<List<ByteString>> commands) {
+    send(commands);
+    in.resetRoom();
+    List<Reply> replies = new ArrayList<>(commands.size());
+    while (replies.size() < commands.size()) {
+      replies.add(next());
+    }
+    for (Reply reply : replies) {
+      if (reply instanceof Reply.Failure failure && TEMPORARY.contains(code(failure))) {
+        throw new OutageException(address + " answered " + RedisReplies.text(failure), null);
+      }
+      if (reply instanceof Reply.Failure failure && FATAL.contains(code(failure))) {
+        throw new RefusalException(address + " answered " + RedisReplies.text(failure));
+      }
+    }
+    return replies;
+  }
+
+  /** The replies to one command for each key. */
+  public List<Reply> each(String name, List<ByteString> keys) {
+    return pipeline(keys.stream().map(key -> command(name, key)).toList());
+  }
+
+  /** The reply to a command that the server may refuse. */
+  public Reply ask(Object... words) {
+    return pipeline(List.of(command(words))).getFirst();
+  }
+
+  /** The reply to a command without which the copy cannot go on. */
+  public Reply call(Object... words) {
+    Reply reply = ask(words);
+    if (reply instanceof Reply.Failure) {
+      throw new RefusalException(
+          "%s refused %s: %s".formatted(address, words[0], RedisReplies.text(reply)));
+    }
+    return reply;
+  }
+
+  public void send(List<List<ByteString>> commands) {
+    try {
+      for (List<ByteString> command : commands) {
+        writeHeader('*', command.size());
+        for (ByteString word : command) {
+          writeHeader('$', word.size());
+          if (word.size() + 2 > unsent.remaining()) {
+            drain();
+            word.writeTo(out);
+          } else {
+            word.copyTo(unsent);
+          }
+          unsent.put((byte) '\r').put((byte) '\n');
+        }
+      }
+      drain();
+    } catch (IOException e) {
+      throw broken(e);
+    }
+  }
+
+  private void writeHeader(char type, int length) throws IOException {
+    if (unsent.remaining() < MAX_HEADER_BYTES) {
+      drain();
+    }
+    unsent
+        .put((byte) type)
+        .put(Integer.toString(length).getBytes(US_ASCII))
+        .put((byte) '\r')
+        .put((byte) '\n');
+  }
+
+  private void drain() throws IOException {
+    out.write(unsent.array(), 0, unsent.position());
+    unsent.clear();
+  }
+
+  public boolean isBroken() {
+    return isBroken;
+  }
+
+  @Override
+  public String toString() {
+    return address.toString();
+  }
+
+  /** A subscriber may hear nothing for any time. */
+  public void waitWithoutTimeout() {
+    try {
+      socket.setSoTimeout(0);
+    } catch (IOException e) {
+      throw broken(e);
+    }
+  }
+
+  public Reply receive() {
+    in.resetRoom();
+    return next();
+  }
+
+  private Reply next() {
+    try {
+      return in.next();
+    } catch (IOException e) {
+      throw broken(e);
+    }
+  }
+
+  private static String code(Reply.Failure failure) {
+    return OneLine.shortened(RedisReplies.text(failure).split(" ", 2)[0]);
+  }
+
+  private OutageException broken(IOException cause) {
+    isBroken = true;
+    String why = cause instanceof EOFException ? "the connection was closed" : cause.getMessage();
+    return new OutageException(address + ": " + why, cause);
+  }
+
+  @Override
+  public void close() {
+    closeQuietly(socket);
+  }
+
+  private static void closeQuietly(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      // Every write that counts has been answered.
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package dev.flotilla.transfer.resp;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.text.OneLine;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Takes replies apart. A reply of another shape than its command's ends the copy. */
+public final class RedisReplies {
+  private RedisReplies() {}
+
+  public static List<? extends Reply> items(Reply reply) {
+    if (reply instanceof Reply.Array array) {
+      return array.items();
+    }
+    throw unexpected(reply);
+  }
+
+  public static Reply item(Reply reply, int index) {
+    List<? extends Reply> items = items(reply);
+    if (index >= items.size()) {
+      throw unexpected(reply);
+    }
+    return items.get(index);
+  }
+
+  public static ByteString bytes(Reply reply) {
+    if (reply instanceof Reply.Bulk bulk) {
+      return bulk.value();
+    }
+    throw unexpected(reply);
+  }
+
+  public static List<ByteString> strings(Reply reply) {
+    List<ByteString> strings = new ArrayList<>();
+    for (Reply item : items(reply)) {
+      strings.add(bytes(item));
+    }
+    return strings;
+  }
+
+  public static long integer(Reply reply) {
+    if (reply instanceof Reply.Int number) {
+      return number.value();
+    }
+    throw unexpected(reply);
+  }
+
+  /** A single value as one line that is safe to print; empty for anything else. */
+  public static String text(Reply reply) {
+    return OneLine.printable(
+        switch (reply) {
+          case Reply.Status status -> status.text().toStringUtf8();
+          case Reply.Failure failure -> failure.text().toStringUtf8();
+          case Reply.Bulk bulk -> bulk.value().toStringUtf8();
+          case Reply.Int number -> Long.toString(number.value());
+          default -> "";
+        });
+  }
+
+  private static RefusalException unexpected(Reply reply) {
+    return new RefusalException(
+        reply instanceof Reply.Failure
+            ? "a server answered " + text(reply)
+            : "a server's reply has another form than Redis's");
+  }
+
+  /** Returns the values of an array of alternating names and values. */
+  public static Map<String, Reply> fields(Reply pairs) {
+    List<? extends Reply> items = items(pairs);
+    Map<String, Reply> fields = new HashMap<>();
+    for (int i = 0; i + 1 < items.size(); i += 2) {
+      fields.put(text(items.get(i)), items.get(i + 1));
+    }
+    return fields;
+  }
+
+  /** Returns the fields of an answer to INFO; none for a refusal. */
+  public static Map<String, String> infoFields(Reply info) {
+    Map<String, String> fields = new HashMap<>();
+    if (info instanceof Reply.Bulk text) {
+      text.value()
+          .toStringUtf8()
+          .lines()
+          .map(line -> line.split(":", 2))
+          .filter(parts -> parts.length == 2)
+          .forEach(parts -> fields.put(parts[0], parts[1]));
+    }
+    return fields;
+  }
+
+  public static TreeStream.Id streamId(Reply reply) {
+    String id = bytes(reply).toStringUtf8();
+    int dash = Math.max(0, id.indexOf('-'));
+    try {
+      return new TreeStream.Id(
+          Long.parseUnsignedLong(id.substring(0, dash)),
+          Long.parseUnsignedLong(id.substring(dash + 1)));
+    } catch (NumberFormatException e) {
+      throw unexpected(reply);
+    }
+  }
+}

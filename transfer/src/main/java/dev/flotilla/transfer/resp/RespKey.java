@@ -1,0 +1,331 @@
+package dev.flotilla.transfer.resp;
+
+import static dev.flotilla.transfer.resp.RedisLink.command;
+import static dev.flotilla.transfer.resp.RedisReplies.bytes;
+import static dev.flotilla.transfer.resp.RedisReplies.integer;
+import static dev.flotilla.transfer.resp.RedisReplies.text;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One key of a server. Its type, expiry and first page are read together with those of others. */
+public final class RespKey {
+  /** Where times to live are copied, not instants, they differ by the time that a write takes. */
+  private static final long EXPIRY_TOLERANCE_MILLIS = 5_000;
+
+  private static final int FIRST_PAGE = 100;
+  private static final int MAX_PAGE = 1_000;
+  private static final Map<ByteString, KeyType> TYPES =
+      Stream.concat(Stream.of(KeyType.STRING), KeyType.collections().stream())
+          .collect(
+              Collectors.toUnmodifiableMap(
+                  type -> ByteString.copyFromUtf8(type.redisName()), type -> type));
+
+  private final RedisLink link;
+  private final ByteString name;
+  private final LongSupplier clockMillis;
+  private @Nullable KeyType type;
+  private boolean isTypeAssumed;
+  private @Nullable String problem;
+  private StreamSummary stream = StreamSummary.NONE;
+  private @Nullable ElementPage firstPage;
+
+  /** The time to live added to {@link #clockMillis}; 0 if the key does not expire. */
+  private long deadlineMillis;
+
+  /** The expiry on the server's own clock, which Redis tells from 7.0 on; otherwise 0. */
+  private long instantMillis;
+
+  private RespKey(RedisLink link, ByteString name, LongSupplier clockMillis) {
+    this.link = link;
+    this.name = name;
+    this.clockMillis = clockMillis;
+  }
+
+  /** Opens keys in two round trips, and a third if there are streams. */
+  public static List<RespKey> open(
+      RedisLink link, List<ByteString> names, LongSupplier clockMillis) {
+    List<RespKey> keys = names.stream().map(name -> new RespKey(link, name, clockMillis)).toList();
+    Pipeline pipeline = new Pipeline(link);
+    for (RespKey key : keys) {
+      pipeline.add(command("TYPE", key.name), key::setType);
+      pipeline.add(command("PTTL", key.name), key::setTimeToLive);
+    }
+    pipeline.run();
+    keys.forEach(key -> key.requestStreamInfo(pipeline));
+    pipeline.run();
+    for (RespKey key : keys) {
+      key.requestFirstPage(pipeline);
+      key.requestInstant(pipeline);
+    }
+    pipeline.run();
+    return keys;
+  }
+
+  /**
+   * Opens the copies of keys for {@link #matches}, which saves a round: a copy is read as the type
+   * of its original, and cannot be read if it has another.
+   */
+  public static List<RespKey> openCopies(RedisLink link, List<RespKey> originals) {
+    List<RespKey> copies = new ArrayList<>();
+    Pipeline pipeline = new Pipeline(link);
+    for (RespKey original : originals) {
+      RespKey copy = new RespKey(link, original.name, original.clockMillis);
+      copy.type = original.type == null ? KeyType.UNKNOWN : original.type;
+      copy.isTypeAssumed = true;
+      copy.stream = original.stream;
+      copy.requestFirstPage(pipeline);
+      copy.requestStreamInfo(pipeline);
+      pipeline.add(command("PTTL", copy.name), copy::setTimeToLive);
+      copies.add(copy);
+    }
+    pipeline.run();
+    return copies;
+  }
+
+  /** Opens the key of this name at another server. */
+  RespKey reopenAt(RedisLink other) {
+    return open(other, List.of(name), clockMillis).getFirst();
+  }
+
+  private void setType(Reply reply) {
+    if (reply instanceof Reply.Failure) {
+      refused(reply);
+      return;
+    }
+    type = TYPES.get(reply instanceof Reply.Status status ? status.text() : bytes(reply));
+    if (type == null && !text(reply).equals("none")) {
+      problem = "it has the type " + text(reply) + ", which belongs to a module";
+    }
+  }
+
+  private void setTimeToLive(Reply reply) {
+    if (reply instanceof Reply.Failure) {
+      refused(reply);
+    } else if (integer(reply) < -1) {
+      type = null;
+    } else if (integer(reply) >= 0) {
+      long now = clockMillis.getAsLong();
+      deadlineMillis = now + Math.min(integer(reply), TxnLimits.MAX_EXPIRES_AT_MILLIS - now);
+    }
+  }
+
+  private void requestInstant(Pipeline pipeline) {
+    if (deadlineMillis != 0) {
+      pipeline.add(
+          command("PEXPIRETIME", name),
+          reply -> instantMillis = reply instanceof Reply.Int at ? Math.max(0, at.value()) : 0);
+    }
+  }
+
+  private void requestStreamInfo(Pipeline pipeline) {
+    if (type == KeyType.STREAM) {
+      pipeline.add(
+          command("XINFO", "STREAM", name),
+          first -> {
+            Reply reply = isTooLarge(first) ? link.ask("XINFO", "STREAM", name) : first;
+            if (reply instanceof Reply.Failure) {
+              refused(reply);
+            } else {
+              stream = StreamSummary.of(reply);
+            }
+          });
+    }
+  }
+
+  private void requestFirstPage(Pipeline pipeline) {
+    KeyType kind = type;
+    if (kind != null && kind != KeyType.UNKNOWN) {
+      pipeline.add(
+          ElementPage.request(kind, name, ElementPage.START, FIRST_PAGE, stream.header().lastId()),
+          reply -> {
+            if (!(reply instanceof Reply.Failure)) {
+              firstPage = ElementPage.of(kind, reply, ElementPage.START, FIRST_PAGE);
+            } else if (!isTooLarge(reply)) {
+              refused(reply);
+            }
+          });
+    }
+  }
+
+  private void refused(Reply failure) {
+    String text = text(failure);
+    // A key that is replaced while it is read counts as absent, until its change is copied.
+    if ((isTypeAssumed || !text.startsWith("WRONGTYPE")) && !text.equals("ERR no such key")) {
+      problem = "it cannot be read: " + text;
+    }
+    type = null;
+  }
+
+  /** Returns whether a reply was too large for this program, or for a port of Flotilla. */
+  private static boolean isTooLarge(Reply page) {
+    return page instanceof Reply.Failure
+        && (page.equals(RedisLink.NO_ROOM)
+            || text(page).matches(".*(exceeds the limit|reply takes more than).*"));
+  }
+
+  public ByteString name() {
+    return name;
+  }
+
+  /** Returns null if the key is absent or has a {@link #problem}. Reading may change that. */
+  public @Nullable KeyType type() {
+    return type;
+  }
+
+  /** Returns why the key cannot be read. */
+  public @Nullable String problem() {
+    return problem;
+  }
+
+  public boolean isAbsent() {
+    return type == null && problem == null;
+  }
+
+  public boolean hasGroups() {
+    return stream.hasGroups();
+  }
+
+  StreamSummary stream() {
+    return stream;
+  }
+
+  /** Returns whether the first page did not fit beside those of the other keys. */
+  public boolean lackedRoom() {
+    return type != null && firstPage == null;
+  }
+
+  /** Returns the number of elements, which costs a round trip unless the first page has all. */
+  public long size() {
+    if (firstPage != null && firstPage.next() == null) {
+      return firstPage.elements().size();
+    }
+    Reply size =
+        switch (type) {
+          case null -> Reply.ZERO;
+          case STRING, UNKNOWN -> Reply.integer(1);
+          case STREAM -> Reply.integer(stream.length());
+          case LIST -> link.ask("LLEN", name);
+          case SET -> link.ask("SCARD", name);
+          case HASH -> link.ask("HLEN", name);
+          case ZSET -> link.ask("ZCARD", name);
+        };
+    return size instanceof Reply.Int count ? count.value() : 0;
+  }
+
+  /** Returns a copy's expiry: the same instant if both clocks agree, or the same time to live. */
+  long expiresAtMillis() {
+    return instantMillis > 0
+            && Math.abs(instantMillis - deadlineMillis) < EXPIRY_TOLERANCE_MILLIS / 2
+        ? instantMillis
+        : deadlineMillis;
+  }
+
+  /** Returns whether it is right for the other server not to have this key. */
+  public boolean isGoneOrAboutTo() {
+    return type == null
+        || (deadlineMillis != 0
+            && deadlineMillis - clockMillis.getAsLong() <= EXPIRY_TOLERANCE_MILLIS);
+  }
+
+  /** Reads all elements. A stream's groups come first, as {@link RespTarget} needs them. */
+  public void read(Consumer<Element> elements) {
+    readGroups(elements);
+    readPages(ElementPage.START, elements);
+  }
+
+  void readGroups(Consumer<Element> elements) {
+    if (hasGroups()) {
+      new ConsumerGroupReader(link, name, clockMillis, this::refused)
+          .read(stream.header().entriesAdded(), elements);
+    }
+  }
+
+  /**
+   * @param start null to read nothing
+   */
+  void readPages(@Nullable String start, Consumer<Element> elements) {
+    String from = start;
+    if (firstPage != null && ElementPage.START.equals(from)) {
+      from = firstPage.next();
+      firstPage.elements().forEach(elements);
+    }
+    for (int count = FIRST_PAGE; from != null && type != null; ) {
+      Reply reply =
+          link.pipeline(
+                  List.of(ElementPage.request(type, name, from, count, stream.header().lastId())))
+              .getFirst();
+      if (isTooLarge(reply) && count > 1) {
+        count = Math.max(1, count / 8);
+      } else if (reply instanceof Reply.Failure) {
+        refused(reply);
+      } else {
+        ElementPage page = ElementPage.of(type, reply, from, count);
+        page.elements().forEach(elements);
+        from = page.next();
+        count = Math.min(MAX_PAGE, 2 * count);
+      }
+    }
+  }
+
+  /** Reads both keys, and returns whether they have the same type, expiry and elements. */
+  public boolean matches(RespKey copy) {
+    boolean isSame =
+        type == null || copy.type == null
+            ? isGoneOrAboutTo() && copy.isGoneOrAboutTo()
+            : matchesMetadata(copy) && digest() == copy.digest();
+    return isSame && problem == null && copy.problem == null;
+  }
+
+  boolean matchesMetadata(RespKey copy) {
+    return type == copy.type
+        && Math.abs(deadlineMillis - copy.deadlineMillis) <= EXPIRY_TOLERANCE_MILLIS
+        && stream.matches(copy.stream);
+  }
+
+  /** The digest is a sum, because two servers scan a set in different orders. */
+  private long digest() {
+    long[] sum = {0};
+    long[] index = {0};
+    KeyType kind = Objects.requireNonNull(type);
+    read(element ->
+        sum[0] += ElementHashes.hash(kind, element, kind == KeyType.LIST ? index[0]++ : 0));
+    return sum[0];
+  }
+
+  /** Commands with a handler for each reply. */
+  private static final class Pipeline {
+    private final RedisLink link;
+    private final List<List<ByteString>> commands = new ArrayList<>();
+    private final List<Consumer<Reply>> handlers = new ArrayList<>();
+
+    Pipeline(RedisLink link) {
+      this.link = link;
+    }
+
+    void add(List<ByteString> command, Consumer<Reply> handler) {
+      commands.add(command);
+      handlers.add(handler);
+    }
+
+    void run() {
+      Iterator<Reply> replies = link.pipeline(commands).iterator();
+      handlers.forEach(handler -> handler.accept(replies.next()));
+      commands.clear();
+      handlers.clear();
+    }
+  }
+}

@@ -1,0 +1,233 @@
+package dev.flotilla.transfer.resp;
+
+import static dev.flotilla.transfer.resp.RedisLink.command;
+import static dev.flotilla.transfer.resp.RedisReplies.bytes;
+import static dev.flotilla.transfer.resp.RedisReplies.text;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.stream.StreamHeader;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Turns changes of keys into commands, and sends them in pipelines of a bounded size. */
+public final class RespWriter {
+  private static final int PIPELINE_BYTES = 1 << 20;
+  private static final int PIPELINE_COMMANDS = 1_000;
+
+  /** With one more element of any size, a command stays within the limit on one write. */
+  private static final int COMMAND_BYTES = 256 << 10;
+
+  private static final int COMMAND_WORDS = 1_000;
+
+  private final RedisLink target;
+  private final int maxValueBytes;
+  private final boolean isFlotilla;
+  private final TargetClock clock;
+  private final List<List<ByteString>> commands = new ArrayList<>();
+  private final List<ByteString> keys = new ArrayList<>();
+  private final Map<ByteString, String> failures = new LinkedHashMap<>();
+  private final Set<ByteString> withoutGroups = new LinkedHashSet<>();
+  private long pipelineBytes;
+
+  /** The name of the last command, if it takes further elements. */
+  private String openCommand = "";
+
+  private long commandBytes;
+
+  public RespWriter(RedisLink target, int maxValueBytes, boolean isFlotilla, TargetClock clock) {
+    this.target = target;
+    this.maxValueBytes = maxValueBytes;
+    this.isFlotilla = isFlotilla;
+    this.clock = clock;
+  }
+
+  /** Returns the first failure of each key. Later writes of such a key are dropped. */
+  Map<ByteString, String> failures() {
+    return failures;
+  }
+
+  /** Returns the streams whose groups need a higher level than the cluster has. */
+  Set<ByteString> withoutGroups() {
+    return withoutGroups;
+  }
+
+  void setString(ByteString key, ByteString value, long expiresAtMillis) {
+    requireSize(key, value);
+    // One command is one write for Flotilla. Redis before 6.2 lacks PXAT.
+    if (expiresAtMillis != 0 && isFlotilla && clock.isKnown()) {
+      send(key, "SET", key, value, "PXAT", expiresAtMillis);
+    } else {
+      send(key, "SET", key, value);
+      expire(key, expiresAtMillis);
+    }
+  }
+
+  /** Adds an element, or replaces the one of its name. A pending entry must be in the stream. */
+  void add(ByteString key, KeyType type, Element element) {
+    switch (element) {
+      case Element.Value(ByteString value) ->
+          append(type == KeyType.LIST ? "RPUSH" : "SADD", key, value);
+      case Element.Field(ByteString name, ByteString value) -> append("HSET", key, name, value);
+      case Element.Scored(ByteString member, double score) ->
+          append("ZADD", key, ByteString.copyFromUtf8(Double.toString(score)), member);
+      case Element.Entry entry -> {
+        List<ByteString> add = command("XADD", key, entry.id());
+        for (Element.Field field : entry.fields()) {
+          requireSize(key, field.name(), field.value());
+          add.add(field.name());
+          add.add(field.value());
+        }
+        enqueue(key, add);
+      }
+      case Element.Group group -> {
+        send(key, "XGROUP", "CREATE", key, group.group(), group.lastId());
+        setPosition(key, group);
+      }
+      case Element.Consumer consumer ->
+          send(key, "XGROUP", "CREATECONSUMER", key, consumer.group(), consumer.name());
+      case Element.Pending pending -> {
+        List<ByteString> claim =
+            command(
+                "XCLAIM",
+                key,
+                pending.group(),
+                pending.consumer(),
+                0,
+                pending.id(),
+                "FORCE",
+                "JUSTID");
+        long time = Math.max(0, pending.deliveredAtMillis());
+        claim.addAll(time == 0 ? command("TIME", 0) : command("IDLE", clock.getAsLong() - time));
+        claim.addAll(command("RETRYCOUNT", pending.deliveries()));
+        enqueue(key, claim);
+      }
+    }
+  }
+
+  /** Removes an element of any collection but a list. */
+  void remove(ByteString key, Element element) {
+    switch (element) {
+      case Element.Value value -> append("SREM", key, value.value());
+      case Element.Field field -> append("HDEL", key, field.name());
+      case Element.Scored scored -> append("ZREM", key, scored.member());
+      case Element.Entry entry -> send(key, "XDEL", key, entry.id());
+      case Element.Group group -> send(key, "XGROUP", "DESTROY", key, group.group());
+      case Element.Consumer consumer ->
+          send(key, "XGROUP", "DELCONSUMER", key, consumer.group(), consumer.name());
+      case Element.Pending pending -> send(key, "XACK", key, pending.group(), pending.id());
+    }
+  }
+
+  /** Must follow {@link #setHeader}, because Redis 8.8 caps the entries read at those added. */
+  void setPosition(ByteString key, Element.Group group) {
+    List<ByteString> set = command("XGROUP", "SETID", key, group.group(), group.lastId());
+    if (group.entriesRead() >= 0) {
+      set.addAll(command("ENTRIESREAD", group.entriesRead()));
+    }
+    enqueue(key, set);
+  }
+
+  void setHeader(ByteString key, StreamHeader header) {
+    List<ByteString> set = command("XSETID", key, header.lastId());
+    if (header.entriesAdded() >= 0) {
+      set.addAll(
+          command("ENTRIESADDED", header.entriesAdded(), "MAXDELETEDID", header.maxDeletedId()));
+    }
+    enqueue(key, set);
+  }
+
+  /** Does nothing for 0. */
+  void expire(ByteString key, long atMillis) {
+    if (atMillis != 0) {
+      enqueue(
+          key,
+          clock.isKnown()
+              ? command("PEXPIREAT", key, atMillis)
+              : command("PEXPIRE", key, atMillis - clock.getAsLong()));
+    }
+  }
+
+  void send(ByteString key, Object... words) {
+    enqueue(key, command(words));
+  }
+
+  private void requireSize(ByteString key, ByteString... words) {
+    for (ByteString word : words) {
+      if (word.size() > maxValueBytes) {
+        failures.putIfAbsent(
+            key, "it has a value above limits.value-bytes, %,d bytes".formatted(maxValueBytes));
+      }
+    }
+  }
+
+  private void append(String name, ByteString key, ByteString... words) {
+    requireSize(key, words);
+    long bytes = bytesOf(Arrays.asList(words));
+    if (!openCommand.equals(name)
+        || !keys.getLast().equals(key)
+        || commandBytes + bytes > COMMAND_BYTES
+        || commands.getLast().size() >= COMMAND_WORDS) {
+      send(key, name, key);
+    }
+    if (!failures.containsKey(key)) {
+      openCommand = name;
+      Collections.addAll(commands.getLast(), words);
+      commandBytes += bytes;
+      pipelineBytes += bytes;
+    }
+  }
+
+  private void enqueue(ByteString key, List<ByteString> command) {
+    if (pipelineBytes >= PIPELINE_BYTES || commands.size() >= PIPELINE_COMMANDS) {
+      flush();
+    }
+    if (!failures.containsKey(key)) {
+      commands.add(command);
+      keys.add(key);
+      openCommand = "";
+      commandBytes = bytesOf(command);
+      pipelineBytes += commandBytes;
+    }
+  }
+
+  /** Empty words count too, so that a list of them fills a pipeline. */
+  private static long bytesOf(List<ByteString> words) {
+    long bytes = 0;
+    for (ByteString word : words) {
+      bytes += word.size() + Long.BYTES;
+    }
+    return bytes;
+  }
+
+  void flush() {
+    List<Reply> replies = target.pipeline(commands);
+    for (int i = 0; i < replies.size(); i++) {
+      if (replies.get(i) instanceof Reply.Failure failure) {
+        String text = text(failure);
+        if (text.startsWith("NOPERM")
+            || text.startsWith("READONLY")
+            || text.startsWith("MISCONF")) {
+          throw new RefusalException(target + " answered " + text);
+        }
+        if (text.contains("upgrade finalize")) {
+          withoutGroups.add(keys.get(i));
+        } else if (!text.startsWith("BUSYGROUP")) {
+          failures.putIfAbsent(keys.get(i), text);
+        }
+      }
+    }
+    commands.clear();
+    keys.clear();
+    openCommand = "";
+    pipelineBytes = 0;
+  }
+}
