@@ -25,7 +25,7 @@ use_checkout() {
 # Whether the command names S3 or a key.
 needs_backup_plugins() {
   local words=" $* "
-  [[ "$command_name" =~ ^(backup|restore|recover)$ || ("$command_name" =~ ^(up|start)$ && "$words" == *" --restore"*) ]] &&
+  [[ "$command_name" =~ ^(backup|restore|undelete|recover)$ || ("$command_name" =~ ^(up|start)$ && "$words" == *" --restore"*) ]] &&
     [[ "$words" =~ s3://|\ --key[\ =]|\ backup\ key\  || -n "${FLOTILLA_BACKUP_KEY:-}" ]]
 }
 

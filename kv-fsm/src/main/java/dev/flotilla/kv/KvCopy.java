@@ -13,10 +13,11 @@ import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.stream.LongStream;
 
 /**
@@ -148,21 +149,15 @@ public final class KvCopy {
   }
 
   /**
-   * Visits a slot's keys that begin with a prefix, including expired ones that are still stored.
+   * Visits a slot's keys in a range until the visitor returns false, including expired keys that
+   * are still stored.
    */
-  public void forEachKey(int slot, ByteString prefix, BiConsumer<ByteString, DataRecord> visitor) {
-    byte[] from = KeyCodec.data(slot, prefix);
+  public void scanKeys(int slot, KeyInterval range, BiPredicate<ByteString, DataRecord> visitor) {
+    ByteString end = range.end();
     engine.scan(
-        from,
-        RecordKeys.afterArea(slot),
-        (key, value) -> {
-          boolean matches =
-              key.length >= from.length && Arrays.equals(key, 0, from.length, from, 0, from.length);
-          if (matches) {
-            visitor.accept(KeyCodec.userKey(key), DataRecord.parse(value));
-          }
-          return matches;
-        });
+        KeyCodec.data(slot, range.start()),
+        end == null ? KeyCodec.afterData(slot) : KeyCodec.data(slot, end),
+        (key, value) -> visitor.test(KeyCodec.userKey(key), DataRecord.parse(value)));
   }
 
   /** Returns one part of a collection; empty if the collection has no such part. */

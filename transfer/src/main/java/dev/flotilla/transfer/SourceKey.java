@@ -51,6 +51,10 @@ public record SourceKey(
 
   /** Names the key for a message, as a Redis client knows it if it is in a Redis database. */
   public String describe() {
+    return describe(name);
+  }
+
+  public static String describe(ByteString name) {
     int database = RedisKeys.databaseOf(name);
     return database < 0
         ? OneLine.ofBytes(name.toByteArray())

@@ -11,19 +11,26 @@ import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the sharded keys of replayed groups, without a cluster. Moves and transactions that were in
  * flight end as they do in a restore. Only the groups that take part in a move are copied.
  */
 public final class BackupKeys implements AutoCloseable {
+  private static final int PAGE_BYTES = 256 << 10;
+
+  public record Key(ByteString name, DataRecord record) {}
+
   private final KvEngine moved;
   private final KvCopy[] groupOfSlot = new KvCopy[Slots.COUNT];
 
@@ -79,12 +86,9 @@ public final class BackupKeys implements AutoCloseable {
     group.owned().stream().forEach(slot -> groupOfSlot[slot] = group);
   }
 
-  /**
-   * Visits a slot's keys that begin with a prefix, including expired ones that are still stored.
-   * Records are stored by slot, so this order reads the disk sequentially.
-   */
-  public void forEach(int slot, ByteString prefix, BiConsumer<ByteString, DataRecord> visitor) {
-    groupOfSlot[slot].forEachKey(slot, prefix, visitor);
+  /** Opens a cursor over a range, including the expired keys that are still stored. */
+  public Cursor scan(KeyInterval range) {
+    return new Cursor(range);
   }
 
   /** Returns one part of a collection; empty if the collection has no such part. */
@@ -96,5 +100,43 @@ public final class BackupKeys implements AutoCloseable {
   @Override
   public void close() {
     moved.close();
+  }
+
+  /** Returns keys slot by slot, as they are stored, so that the disk is read sequentially. */
+  public final class Cursor {
+    private final KeyInterval range;
+    private final Queue<Key> page = new ArrayDeque<>();
+    private int slot = -1;
+    private @Nullable ByteString nextInSlot;
+    private int pageBytes;
+
+    private Cursor(KeyInterval range) {
+      this.range = range;
+    }
+
+    /** Returns null at the end. */
+    public @Nullable Key next() {
+      while (page.isEmpty() && (nextInSlot != null || slot + 1 < Slots.COUNT)) {
+        KeyInterval rest = nextInSlot == null ? range : range.startingAt(nextInSlot);
+        slot += nextInSlot == null ? 1 : 0;
+        nextInSlot = null;
+        pageBytes = 0;
+        groupOfSlot[slot].scanKeys(slot, rest, this::add);
+      }
+      return page.poll();
+    }
+
+    private boolean add(ByteString name, DataRecord record) {
+      if (pageBytes >= PAGE_BYTES) {
+        nextInSlot = name;
+        return false;
+      }
+      pageBytes += name.size() + record.bytes().length;
+      return page.add(new Key(name, record));
+    }
+
+    public double fractionRead() {
+      return (double) Math.max(0, slot) / Slots.COUNT;
+    }
   }
 }

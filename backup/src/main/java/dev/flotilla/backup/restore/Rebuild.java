@@ -41,6 +41,11 @@ public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
   private static final int SORT_BYTES = 16 << 20;
 
+  /** Adds all keys of a new cluster to a bulk load. */
+  public interface Loader {
+    void addTo(KvBulkLoad load) throws IOException;
+  }
+
   /** Returns an engine with the keys of a new group of the kind {@code kv}. */
   private interface Filler {
     KvEngine fill(GroupLayout group, KvRestore restore) throws IOException;
@@ -108,11 +113,10 @@ public final class Rebuild {
   /**
    * Builds a cluster from keys that have no groups yet, such as those of RDB files.
    *
-   * @param keys adds all keys to the load
    * @param duplicates see {@link KvBulkLoad#build}
    */
   public static RestoredCluster ofKeys(
-      Consumer<KvBulkLoad> keys,
+      Loader keys,
       Consumer<ByteString> duplicates,
       ClusterState founded,
       Options options,
@@ -126,7 +130,7 @@ public final class Rebuild {
             name -> new ExternalSorter(workspace.disk(), folder + "/" + name, SORT_BYTES),
             founded.slots()::groupOf,
             rebuild.origin.index())) {
-      keys.accept(load);
+      keys.addTo(load);
       return rebuild.build(
           load.bytes(),
           (group, restore) -> {

@@ -14,6 +14,7 @@ public interface RestoreSource extends AutoCloseable {
   /** The absolute path, or the bucket and its server. */
   String place();
 
+  /** The name of the cluster that the data comes from; empty for RDB files. */
   String cluster();
 
   /** By the cluster's own time, from which its deadlines count. */

@@ -24,6 +24,7 @@ import dev.flotilla.proto.kv.v1.KeyInfo;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -149,11 +150,10 @@ final class RecordedCluster {
       throws IOException {
     SortedMap<String, String> values = new TreeMap<>();
     try (BackupKeys keys = new BackupKeys(old, workspace, ProgressMeter.silent())) {
-      for (int slot = 0; slot < Slots.COUNT; slot++) {
-        keys.forEach(
-            slot,
-            ByteString.copyFromUtf8(prefix),
-            (key, record) -> values.put(key.toStringUtf8(), record.value().toStringUtf8()));
+      BackupKeys.Cursor cursor = keys.scan(KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)));
+      for (BackupKeys.Key key = cursor.next(); key != null; key = cursor.next()) {
+        assertThat(values.put(key.name().toStringUtf8(), key.record().value().toStringUtf8()))
+            .isNull();
       }
     }
     return values;

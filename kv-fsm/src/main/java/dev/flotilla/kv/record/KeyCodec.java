@@ -71,6 +71,13 @@ public final class KeyCodec {
     return data(Slots.of(userKey.toByteArray()), userKey);
   }
 
+  /** The first key after a slot's data records. */
+  public static byte[] afterData(int slot) {
+    byte[] key = head(slot, RecordKind.DATA, HEAD_BYTES);
+    key[AREA_BYTES]++;
+    return key;
+  }
+
   /** The key of an attempt's locks in a slot. */
   public static byte[] locks(int slot, Attempt attempt) {
     return ofAttempt(slot, RecordKind.LOCKS, attempt);

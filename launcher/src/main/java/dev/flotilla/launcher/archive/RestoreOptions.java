@@ -6,7 +6,12 @@ import dev.flotilla.backup.restore.Floor;
 import dev.flotilla.backup.restore.RestoreSource;
 import dev.flotilla.backup.restore.SnapshotSource;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.offline.RdbFiles;
+import dev.flotilla.launcher.offline.RdbRestoreSource;
+import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.text.ForeignFormats;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.file.ScratchFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -15,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -46,6 +52,11 @@ public final class RestoreOptions {
           "Revisions continue at this number or above. Needed only if lost writes had revisions above the microseconds since 1970.")
   private long floor;
 
+  @Option(
+      names = "--partial",
+      description = "With RDB files: founds the cluster although keys are left out or come twice.")
+  private boolean partial;
+
   @Mixin private TargetOptions target = new TargetOptions();
 
   private final Instant now = Instant.now();
@@ -63,8 +74,27 @@ public final class RestoreOptions {
    *
    * @throws CommandFailure when an option is invalid
    */
-  public RestoreSource open(String location) throws IOException {
+  public RestoreSource open(List<String> locations, ScratchFiles scratch, Terminal terminal)
+      throws IOException {
     RestoreGoal goal = goal();
+    Optional<RdbFiles> files = RdbFiles.of(locations);
+    if (files.isEmpty()) {
+      return openBackup(locations.getFirst(), goal);
+    }
+    if (to != null || generation != null || shiftTtl) {
+      throw CommandFailure.usage("RDB files take no --to, --generation or --shift-ttl.", "");
+    }
+    Supplier<CopyProgress> progress =
+        () ->
+            new CopyProgress(
+                "read", System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::problem);
+    return new RdbRestoreSource(files.get(), partial, scratch, progress, terminal::problem);
+  }
+
+  private RestoreSource openBackup(String location, RestoreGoal goal) throws IOException {
+    if (partial) {
+      throw CommandFailure.usage("--partial needs RDB files.", "");
+    }
     if (location.isBlank() || !Files.isRegularFile(Path.of(location))) {
       OpenArchive open = target.open(location);
       return ArchiveSource.open(open.archive(), open::close, goal, generation);
@@ -94,6 +124,11 @@ public final class RestoreOptions {
     if (floor < 0 || floor >= Floor.LIMIT) {
       throw CommandFailure.usage("--floor must be from 0 to " + (Floor.LIMIT - 1) + ".", "");
     }
+    return goal(to, now);
+  }
+
+  /** Parses the option {@code --to}. */
+  public static RestoreGoal goal(@Nullable String to, Instant now) {
     try {
       return to == null ? new RestoreGoal.NewestCut() : RestoreGoal.parse(to, now);
     } catch (IllegalArgumentException e) {
@@ -116,6 +151,9 @@ public final class RestoreOptions {
     }
     if (shiftTtl) {
       arguments.add("--shift-ttl");
+    }
+    if (partial) {
+      arguments.add("--partial");
     }
     if (floor != 0) {
       arguments.add("--floor=" + floor);

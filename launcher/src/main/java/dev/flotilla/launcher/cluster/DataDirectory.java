@@ -68,6 +68,7 @@ public final class DataDirectory {
   /**
    * What a backup asks of the new cluster.
    *
+   * @param clusterId empty if the cluster gets a new name
    * @param keyspaces the names of its groups of the kind {@code mvcc}
    */
   public record Restoring(String clusterId, List<String> keyspaces) {}
@@ -162,7 +163,11 @@ public final class DataDirectory {
     update(
         Overrides.none(),
         stored ->
-            stored.orElseGet(() -> layout.restoring(backup.clusterId(), path, backup.keyspaces())));
+            stored.orElseGet(() ->
+                layout.restoring(
+                    backup.clusterId().isEmpty() ? newClusterId() : backup.clusterId(),
+                    path,
+                    backup.keyspaces())));
   }
 
   public Path restoreFolder() {

@@ -39,6 +39,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.recover.RecoverCommand;
 import dev.flotilla.launcher.restart.RestartCommand;
 import dev.flotilla.launcher.restore.RestoreCommand;
+import dev.flotilla.launcher.restore.UndeleteCommand;
 import dev.flotilla.launcher.shell.ShellCommand;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.topology.GroupsCommand;
@@ -75,7 +76,7 @@ public final class CommandTree {
       List.of(
           """
           up start stop restart logs node init balancer
-          get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore recover
+          get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore undelete recover
           status top slow watch-cluster health step-down verify demo completion groups nodes placement quota limits members upgrade access cert
           chaos bench simulate\
           """
@@ -149,6 +150,7 @@ public final class CommandTree {
       case "import" -> withHelp(annotated(new ImportCommand(terminal)));
       case "recover" -> withHelp(annotated(new RecoverCommand(terminal)));
       case "restore" -> withHelp(annotated(new RestoreCommand(terminal)));
+      case "undelete" -> withHelp(annotated(new UndeleteCommand(terminal)));
       case "step-down" -> withHelp(annotated(new StepDownCommand(terminal)));
       case "upgrade" -> withHelp(annotated(new UpgradeCommand(terminal)));
       case "demo" -> withHelp(annotated(new DemoCommand(terminal)));

@@ -14,7 +14,9 @@ import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -31,19 +33,20 @@ import tools.jackson.databind.JsonNode;
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
   private static final long STOP_SECONDS = 10;
-  private static final int MAX_ANSWER_BYTES = 1 << 20;
+  private static final int MAX_KEPT_LINES = 100;
 
   @Option(
       names = "--restore",
       paramLabel = "TARGET",
+      arity = "1..*",
       description =
-          "Starts a new cluster from a backup: a folder, s3://BUCKET/PREFIX, or the file of etcdctl snapshot save. The data directory must be empty.")
-  private @Nullable String target;
+          "Starts a new cluster from a backup: a folder, s3://BUCKET/PREFIX, the file of etcdctl snapshot save, or RDB files of Redis. The data directory must be empty.")
+  private List<String> targets = new ArrayList<>();
 
   @Mixin private RestoreOptions options = new RestoreOptions();
 
   boolean isWanted() {
-    return target != null;
+    return !targets.isEmpty();
   }
 
   /**
@@ -56,7 +59,7 @@ final class LocalRestore {
       throws IOException, InterruptedException {
     boolean interrupted = directory.isRestoring();
     boolean hasCluster = Files.exists(directory.configFile());
-    if (target == null) {
+    if (targets.isEmpty()) {
       if (!options.arguments().isEmpty()) {
         throw CommandFailure.usage(
             options.arguments().getFirst().replaceFirst("=.*", "") + " needs --restore.", "");
@@ -80,10 +83,20 @@ final class LocalRestore {
   private DataDirectory.Restoring describe(boolean readData)
       throws IOException, InterruptedException {
     Process process = command("--describe", "--read-data=" + readData, "--output=json").start();
-    String answer =
-        new String(process.getInputStream().readNBytes(MAX_ANSWER_BYTES), StandardCharsets.UTF_8);
+    // Any number of warnings may precede the answer, which is the last line.
+    Deque<String> lines = new ArrayDeque<>(List.of(""));
+    process
+        .inputReader(StandardCharsets.UTF_8)
+        .lines()
+        .forEach(line -> {
+          if (lines.size() == MAX_KEPT_LINES) {
+            lines.removeFirst();
+          }
+          lines.add(line);
+        });
     int status = process.waitFor();
-    String last = answer.lines().reduce((_, line) -> line).orElse("");
+    String answer = String.join("\n", lines);
+    String last = lines.getLast();
     JsonNode document =
         Json.parseObject(last.getBytes(StandardCharsets.UTF_8))
             .orElseGet(Json.MAPPER::createObjectNode);
@@ -158,7 +171,8 @@ final class LocalRestore {
         new ArrayList<>(List.of(StartScript.require(StartScript.path(), "--restore"), "restore"));
     command.addAll(options.arguments());
     command.addAll(List.of(more));
-    command.addAll(List.of("--", String.valueOf(target)));
+    command.add("--");
+    command.addAll(targets);
     return StartScript.process(command).redirectInput(new File("/dev/null"));
   }
 }

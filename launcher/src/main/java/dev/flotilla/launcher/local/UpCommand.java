@@ -65,6 +65,7 @@ import picocli.CommandLine.Option;
       "  flotilla up --secure                certificates and a token, as in production",
       "  flotilla up --fresh                 deletes the cluster's data first",
       "  flotilla up --restore /backups      a new cluster with the data of the newest backup",
+      "  flotilla up --restore dump.rdb      a new cluster with the data of a Redis",
       "  flotilla up --groups 1 --nodes-per-group 5 --data-dir /tmp/five",
       "  flotilla up --groups 16 --nodes 3   sixteen groups, all on the same three nodes"
     })

@@ -23,6 +23,7 @@ import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.offline.RdbRestoreSource;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.client.v1.ClusterLevel;
@@ -33,6 +34,7 @@ import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.transfer.file.ScratchFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +57,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "restore",
     description = {
-      "Founds a new cluster on a backup. Run it instead of flotilla init.",
+      "Founds a new cluster on a backup or on RDB files. Run it instead of flotilla init.",
       "",
       "Start all nodes first, with empty folders. The cluster file may have other nodes and",
       "groups than the backup. If the command is interrupted, repeat it. For a cluster on",
@@ -67,7 +69,8 @@ import picocli.CommandLine.Parameters;
       "  flotilla restore /backups -c cluster.yaml --dry-run        shows what the newest cut holds",
       "  flotilla restore /backups -c cluster.yaml --to 2026-03-01T14:04:00Z",
       "  flotilla restore s3://backups/shop -c cluster.yaml --key backup.key --to end",
-      "  flotilla restore snapshot.db -c cluster.yaml --open        from etcdctl snapshot save"
+      "  flotilla restore snapshot.db -c cluster.yaml --open        from etcdctl snapshot save",
+      "  flotilla restore a.rdb b.rdb.gz -c cluster.yaml --open     from the masters of a Redis Cluster"
     })
 public final class RestoreCommand implements Callable<Integer> {
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
@@ -75,8 +78,10 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "TARGET",
-      description = "A folder, s3://BUCKET/PREFIX, or the file of etcdctl snapshot save.")
-  private String target = "";
+      arity = "1..*",
+      description =
+          "A folder, s3://BUCKET/PREFIX, the file of etcdctl snapshot save, or RDB files, which may be gzipped.")
+  private List<String> targets = new ArrayList<>();
 
   @Mixin private ClusterOptions options = new ClusterOptions();
   @Mixin private RestoreOptions restore = new RestoreOptions();
@@ -133,7 +138,7 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try {
       if (describe) {
-        try (RestoreSource source = restore.open(target)) {
+        try (RestoreSource source = restore.open(targets, ScratchFiles.ofSystem(), terminal)) {
           if (readData) {
             source.readThrough();
           }
@@ -155,10 +160,15 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private void run(ClusterConfig config) throws IOException, InterruptedException {
-    ClusterState founded = FileLayout.genesisOfExisting(config).state();
+
     String place;
     try (WorkFolder work = new WorkFolder(workDirectory);
-        RestoreSource source = restore.open(target)) {
+        RestoreSource source = restore.open(targets, new ScratchFiles(work.path()), terminal)) {
+      ClusterState founded =
+          (source instanceof RdbRestoreSource
+                  ? FileLayout.genesis(config)
+                  : FileLayout.genesisOfExisting(config))
+              .state();
       Rebuild.requireKeyspaces(source.keyspaces(), founded);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
@@ -224,21 +234,21 @@ public final class RestoreCommand implements Callable<Integer> {
       if (!earlier.equals(source.description())) {
         throw NewCluster.refused(
             "an interrupted restore has already founded groups on " + earlier + ".",
-            "Finish that one with --to, or start the nodes again with empty folders.");
+            "Finish that one with --to or its files, or start the nodes again with empty folders.");
       }
       say("An earlier run has sent all groups to the nodes. This one finishes it.");
     } else {
       cluster.requireSameClusterFile();
+      if (source instanceof RdbRestoreSource) {
+        requireOpen(cluster, "an RDB file"); // known before the long read
+      }
       ProgressMeter progress = ProgressDisplay.meter(text());
       ClusterState wanted =
           new StateChange(founded).put(ClusterLevel.newBuilder().setLevel(level).build()).result();
       try (RestoredCluster built = build(source, wanted, workspace, progress)) {
         built.requireWithin(limits(cluster.config()));
-        if (!built.access().getEnabled() && cluster.config().balancer().access() == null && !open) {
-          throw NewCluster.refused(
-              "the backup has no access control, so everybody who reaches a balancer could do"
-                  + " everything.",
-              "If that is intended, repeat the command with --open.");
+        if (!built.access().getEnabled()) {
+          requireOpen(cluster, "the backup");
         }
         seeds = nodes.stage(built.seeds(workspace, source.description()), progress);
       }
@@ -249,6 +259,15 @@ public final class RestoreCommand implements Callable<Integer> {
       Files.deleteIfExists(pendingFile);
     }
     nodes.finish(seeds);
+  }
+
+  private void requireOpen(NewCluster cluster, String source) {
+    if (cluster.config().balancer().access() == null && !open) {
+      throw NewCluster.refused(
+          source
+              + " has no access control, so everybody who reaches a balancer could do everything.",
+          "If that is intended, repeat the command with --open.");
+    }
   }
 
   private static KvCopy.Sizes limits(ClusterConfig config) {
@@ -270,7 +289,8 @@ public final class RestoreCommand implements Callable<Integer> {
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
             workspace,
             progress);
-    RestoreReport report = new RestoreReport(built);
+    RestoreReport report =
+        new RestoreReport(built, source instanceof RdbRestoreSource files ? files.report() : null);
     report.lines(terminal).forEach(this::say);
     document.putAll(report.document());
     return built;

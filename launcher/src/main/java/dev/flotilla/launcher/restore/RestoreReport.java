@@ -11,13 +11,18 @@ import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.transfer.CopyReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a restored cluster holds, for the operator. */
-record RestoreReport(RestoredCluster cluster) {
+/**
+ * What a restored cluster holds, for the operator.
+ *
+ * @param imported what became of the keys of RDB files; null for a backup
+ */
+record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
   private List<RestoredCluster.Group> groups() {
     return cluster.groups().stream()
         .filter(group -> !group.layout().getName().equals(GroupView.META))
@@ -35,6 +40,15 @@ record RestoreReport(RestoredCluster cluster) {
             table.row(
                 group.layout().getName(), kind(group), group.keys(), Amounts.bytes(group.bytes())));
     List<String> lines = new ArrayList<>(List.of(table.text(terminal)));
+    if (imported != null) {
+      lines.add(
+          "%,d keys read".formatted(imported.written())
+              + CopyReport.clause(imported.expired(), "expired")
+              + CopyReport.clause(
+                  imported.libraries(), imported.libraries() == 1 ? "library" : "libraries")
+              + CopyReport.clause(imported.failed(), "not imported"));
+      return lines;
+    }
     if (cluster.expiredKeys() > 0) {
       lines.add(
           "Expired by now: %d of these keys. With --shift-ttl, keys keep the time that they had left."
@@ -77,7 +91,9 @@ record RestoreReport(RestoredCluster cluster) {
                     "bytes", group.bytes()))
             .toList(),
         "expiredKeys",
-        cluster.expiredKeys(),
+        imported == null ? cluster.expiredKeys() : imported.expired(),
+        "notImported",
+        imported == null ? 0 : imported.failed(),
         "floor",
         cluster.origin().index(),
         "accessEnabled",

@@ -24,7 +24,7 @@ final class ShellSession {
   /** These take over the process's signals, or need a JVM with other options. */
   static final Set<String> OWN_PROCESS =
       Set.of(
-          "up node balancer demo lock elect backup restore recover bench simulate shell"
+          "up node balancer demo lock elect backup restore undelete recover bench simulate shell"
               .split(" "));
 
   /** The same, for commands that do so only with an option. */

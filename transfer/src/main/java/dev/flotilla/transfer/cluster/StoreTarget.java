@@ -21,15 +21,11 @@ import dev.flotilla.transfer.file.ScratchFiles;
 import java.io.UncheckedIOException;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Writes keys into a running cluster. Each key appears whole or not at all. */
 public final class StoreTarget implements KeyTarget {
   /** A collection with more bytes in its pages is uploaded in several requests. */
   private static final int MAX_SINGLE_REQUEST_BYTES = 3 << 20;
-
-  private static final Pattern LIBRARY_NAME = Pattern.compile("(?i)name=(\\w{1,100})");
 
   private final StoreConnection cluster;
   private final int level;
@@ -149,8 +145,7 @@ public final class StoreTarget implements KeyTarget {
 
   @Override
   public void writeLibrary(ByteString code) {
-    Matcher name = LIBRARY_NAME.matcher(code.toStringUtf8());
-    String library = "the library " + (name.find() ? name.group(1) : "without a name");
+    String library = StoredLibraries.describe(code);
     try {
       if (level < Levels.V0_5) {
         report.omit(library, "functions need flotilla upgrade finalize");

@@ -10,10 +10,14 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The cluster's libraries of functions. Methods throw {@link DumpException}. */
 public final class StoredLibraries {
   public static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);
+
+  private static final Pattern NAME = Pattern.compile("(?i)name=(\\w{1,100})");
 
   private final Function<KvRequest, KvAnswer> cluster;
   private final RandomGenerator stamps = new SecureRandom();
@@ -21,6 +25,12 @@ public final class StoredLibraries {
 
   public StoredLibraries(Function<KvRequest, KvAnswer> cluster) {
     this.cluster = cluster;
+  }
+
+  /** Names a library for a message, even if its code is invalid. */
+  public static String describe(ByteString code) {
+    Matcher name = NAME.matcher(code.toStringUtf8());
+    return "the library " + (name.find() ? name.group(1) : "without a name");
   }
 
   public List<ByteString> sources() {

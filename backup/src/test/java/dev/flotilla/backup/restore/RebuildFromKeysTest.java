@@ -15,14 +15,13 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** {@link RecordedCluster#start} audits the hashes, counters, indexes and owners of parts. */
-final class BulkLoadTest {
+final class RebuildFromKeysTest {
   private final List<ByteString> duplicates = new ArrayList<>();
 
-  private RecordedCluster load(Consumer<KvBulkLoad> keys) throws IOException {
+  private RecordedCluster load(Rebuild.Loader keys) throws IOException {
     ClusterState founded = RecordedCluster.genesis(3).state();
     Workspace workspace = RecordedCluster.workspace();
     Rebuild.Options options = RecordedCluster.at(START_MILLIS);

@@ -1,0 +1,135 @@
+package dev.flotilla.launcher.offline;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.backup.restore.BackupKeys;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.SourceItem;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.cluster.StoredLibraries;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a prefix from a backup, with the names and deadlines that an undelete gives its keys. */
+public final class BackupKeySource implements KeySource {
+  /**
+   * @param into replaces the prefix in each name
+   * @param atMillis the backup's time; keys that had expired by then do not count
+   * @param shiftTtl whether keys keep the time that they had left, instead of their deadline
+   * @param asStored whether keys keep their revisions, and functions stay the key that stores them
+   */
+  public record Selection(
+      ByteString prefix, ByteString into, long atMillis, boolean shiftTtl, boolean asStored) {}
+
+  private final BackupKeys keys;
+  private final BackupKeys.Cursor cursor;
+  private final Selection selection;
+  private final LongSupplier clockMillis;
+  private final CopyReport report;
+  private final Queue<ByteString> libraries = new ArrayDeque<>();
+
+  public BackupKeySource(
+      BackupKeys keys, Selection selection, LongSupplier clockMillis, CopyReport report) {
+    this.keys = keys;
+    this.cursor = keys.scan(KeyInterval.ofPrefix(selection.prefix));
+    this.selection = selection;
+    this.clockMillis = clockMillis;
+    this.report = report;
+  }
+
+  @Override
+  public @Nullable SourceItem next() {
+    while (libraries.isEmpty()) {
+      BackupKeys.Key stored = cursor.next();
+      if (stored == null) {
+        return null;
+      }
+      SourceKey key = stored.record().isLive(selection.atMillis) ? convert(stored) : null;
+      if (key != null) {
+        return key;
+      }
+    }
+    return new SourceItem.Library(libraries.remove());
+  }
+
+  /** Returns null if the key is left out, or holds the libraries. */
+  private @Nullable SourceKey convert(BackupKeys.Key stored) {
+    DataRecord record = stored.record();
+    ByteString name = selection.into.concat(stored.name().substring(selection.prefix.size()));
+    long nowMillis = clockMillis.getAsLong();
+    long expiry = record.expiresAtMillis();
+    if (expiry != 0 && selection.shiftTtl) {
+      expiry += Math.max(0, nowMillis - selection.atMillis);
+    }
+    if (expiry != 0 && expiry <= nowMillis) {
+      report.countExpired();
+    } else if (name.isEmpty()
+        || name.size() > Math.max(stored.name().size(), RedisKeys.MAX_KEY_BYTES)) {
+      report.omit(SourceKey.describe(stored.name()), "its new name would be empty or too long");
+    } else if (!selection.asStored
+        && name.equals(StoredLibraries.KEY)
+        && name.equals(stored.name())) {
+      libraries.addAll(new StoredLibraries(request -> answer(stored, request)).sources());
+    } else {
+      return new SourceKey(
+          name,
+          KeyType.of(record.type()),
+          expiry,
+          selection.asStored ? record.revision() : 0,
+          0,
+          record.isTyped()
+              ? elements -> read(stored, elements)
+              : SourceKey.Value.ofString(record.value()));
+    }
+    return null;
+  }
+
+  private @Nullable CollectionHeader read(BackupKeys.Key key, Consumer<Element> elements) {
+    try {
+      CollectionReader reader =
+          CollectionReader.open(
+                  request -> answer(key, request),
+                  key.name(),
+                  answer(key, CollectionReader.request(key.name())))
+              .orElseThrow();
+      do {
+        reader.next().forEach(elements);
+      } while (reader.hasMore());
+      return reader.header();
+    } catch (DumpException e) {
+      throw TransferException.failed(
+          "The key %s cannot be read: %s."
+              .formatted(SourceKey.describe(key.name()), e.getMessage()),
+          "The copy is incomplete.",
+          e);
+    }
+  }
+
+  private KvAnswer answer(BackupKeys.Key key, KvRequest request) {
+    DataRecord root = key.record();
+    return LocalReads.answer(
+        LocalReads.operationOf(request).getRead(),
+        root.type(),
+        root.value(),
+        number -> keys.part(key.name(), root, number));
+  }
+
+  @Override
+  public double fractionRead() {
+    return cursor.fractionRead();
+  }
+}

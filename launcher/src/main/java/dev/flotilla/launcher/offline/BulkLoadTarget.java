@@ -1,0 +1,81 @@
+package dev.flotilla.launcher.offline;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.KvBulkLoad;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.dump.ValueEncoder;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.file.ScratchFiles;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** Encodes keys as a cluster stores them, and adds them to a bulk load. */
+final class BulkLoadTarget implements KeyTarget {
+  private final KvBulkLoad load;
+  private final KvSettings limits;
+  private final RandomGenerator stamps;
+  private final ScratchFiles scratch;
+  private final CopyReport report;
+  private final LibraryCatalog libraries = new LibraryCatalog();
+
+  BulkLoadTarget(
+      KvBulkLoad load,
+      KvSettings limits,
+      RandomGenerator stamps,
+      ScratchFiles scratch,
+      CopyReport report) {
+    this.load = load;
+    this.limits = limits;
+    this.stamps = stamps;
+    this.scratch = scratch;
+    this.report = report;
+  }
+
+  @Override
+  public void write(SourceKey key) {
+    if (key.name().size() > limits.maxKeyBytes()) {
+      report.omit(key.describe(), "its name is longer than limits.key-bytes");
+    } else if (key.type() == KeyType.STRING) {
+      List<Element> string = new ArrayList<>(1);
+      key.value().read(string::add);
+      store(key, ((Element.Value) string.getFirst()).value(), Collections.emptyIterator());
+    } else {
+      try (ValueEncoder value = new ValueEncoder(key.type(), stamps, scratch)) {
+        ByteString root = value.finish(key.value().read(value::add));
+        store(key, root, value.partBytes() == 0 ? Collections.emptyIterator() : value.parts());
+      } catch (DumpException e) {
+        report.omit(key.describe(), String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  private void store(SourceKey key, ByteString value, Iterator<PartEdit> parts) {
+    if (value.size() > limits.maxValueBytes()) {
+      report.omit(key.describe(), "its value is larger than limits.value-bytes");
+      return;
+    }
+    KvBulkLoad.NewKey stored = load.begin(key.name());
+    parts.forEachRemaining(part -> stored.addPart(part.getNumber(), part.getContent()));
+    stored.finish(key.type().stored(), value, key.expiresAtMillis());
+    report.countWritten();
+  }
+
+  @Override
+  public void writeLibrary(ByteString code) {
+    libraries.add(code, report);
+  }
+
+  @Override
+  public void finish() {
+    libraries.writeTo(load);
+  }
+}

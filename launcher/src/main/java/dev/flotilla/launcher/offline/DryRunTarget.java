@@ -1,0 +1,84 @@
+package dev.flotilla.launcher.offline;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.Refusals;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.cluster.StoreConnection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Names the keys that a running cluster has already, counts the others, and writes nothing. */
+public final class DryRunTarget implements KeyTarget {
+  private static final int KEYS_PER_READ = 500;
+
+  private final StoreConnection cluster;
+  private final CopyReport report;
+  private final List<SourceKey> batch = new ArrayList<>();
+
+  public DryRunTarget(StoreConnection cluster, CopyReport report) {
+    this.cluster = cluster;
+    this.report = report;
+  }
+
+  @Override
+  public void write(SourceKey key) {
+    // The batch must not keep the values in memory.
+    batch.add(new SourceKey(key.name(), key.type(), 0, 0, 0, _ -> null));
+    if (batch.size() == KEYS_PER_READ) {
+      flush();
+    }
+  }
+
+  @Override
+  public void flush() {
+    // A snapshot of one group never has to be repeated because of concurrent writes.
+    batch.stream()
+        .collect(Collectors.groupingBy(key -> cluster.groupOf(key.name())))
+        .values()
+        .forEach(this::check);
+    batch.clear();
+  }
+
+  private void check(List<SourceKey> keys) {
+    List<Command> reads =
+        keys.stream()
+            .map(key -> Read.newBuilder().setKey(key.name()).setAnyType(true).setOmitValue(true))
+            .map(read -> Command.newBuilder().setRead(read).build())
+            .toList();
+    KvAnswer answer = cluster.call(new KvRequest.Txn(reads));
+    if (!(answer instanceof KvAnswer.Committed read)) {
+      throw TransferException.failed(
+          "The cluster's keys cannot be read: "
+              + Refusals.reason(DumpException.cause(answer))
+              + ".",
+          "Nothing was changed.");
+    }
+    for (int i = 0; i < keys.size(); i++) {
+      if (read.results().get(i).getStatus() == Status.STATUS_NOT_FOUND) {
+        report.countWritten();
+      } else {
+        report.keep(keys.get(i));
+      }
+    }
+  }
+
+  @Override
+  public void writeLibrary(ByteString code) {
+    report.countLibrary();
+  }
+
+  @Override
+  public void finish() {
+    flush();
+  }
+}

@@ -1,0 +1,71 @@
+package dev.flotilla.launcher.offline;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.kv.KvBulkLoad;
+import dev.flotilla.kv.record.PartEdits;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.cluster.StoredLibraries;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Compiles libraries of functions into the key that stores them all, in memory. */
+final class LibraryCatalog {
+  private final StoredLibraries libraries = new StoredLibraries(this::execute);
+  private final Map<Long, ByteString> parts = new TreeMap<>();
+  private @Nullable Put root;
+
+  /** Every file of a Redis Cluster has the same libraries, so only different code is a conflict. */
+  void add(ByteString code, CopyReport report) {
+    try {
+      if (libraries.load(code, true)) {
+        report.countLibrary();
+      } else if (!libraries.sources().contains(code)) {
+        libraries.load(code, false);
+        report.omit(
+            "an earlier version of " + StoredLibraries.describe(code),
+            "a later file has other code");
+      }
+    } catch (DumpException e) {
+      report.omit(
+          StoredLibraries.describe(code), OneLine.printable(String.valueOf(e.getMessage())));
+    }
+  }
+
+  private KvAnswer execute(KvRequest request) {
+    Command operation = LocalReads.operationOf(request);
+    if (operation.hasRead()) {
+      return root == null
+          ? LocalReads.answer(Status.STATUS_NOT_FOUND)
+          : LocalReads.answer(
+              operation.getRead(),
+              root.getType(),
+              root.getValue(),
+              number -> parts.getOrDefault(number, ByteString.EMPTY));
+    }
+    root = operation.getPut();
+    if (!root.getKeepParts()) {
+      parts.clear();
+    }
+    for (PartEdit edit : root.getEditsList()) {
+      parts.compute(edit.getNumber(), (_, before) -> PartEdits.apply(edit, before));
+    }
+    return LocalReads.answer(Status.STATUS_OK);
+  }
+
+  void writeTo(KvBulkLoad load) {
+    if (root != null) {
+      KvBulkLoad.NewKey key = load.begin(StoredLibraries.KEY);
+      parts.forEach(key::addPart);
+      key.finish(root.getType(), root.getValue(), 0);
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package dev.flotilla.launcher.offline;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Read;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.StoredPart;
+import dev.flotilla.proto.kv.v1.ValueType;
+import dev.flotilla.proto.operation.TxnLimits;
+import java.util.List;
+import java.util.function.LongFunction;
+
+/** Answers the read of a collection as its group would. */
+final class LocalReads {
+  private LocalReads() {}
+
+  static Command operationOf(KvRequest request) {
+    return ((KvRequest.Txn) request).ops().getFirst();
+  }
+
+  /** An answer has a cluster's size limit, so a reader asks for fewer parts if they are large. */
+  static KvAnswer answer(
+      Read read, ValueType type, ByteString root, LongFunction<ByteString> parts) {
+    CommandResult.Builder result =
+        CommandResult.newBuilder().setStatus(Status.STATUS_OK).setType(type).setValue(root);
+    long bytes = 0;
+    for (long number : read.getPartsList()) {
+      if (bytes > TxnLimits.MAX_BYTES) {
+        return KvAnswer.Failed.notApplied(
+            0, 0, KvAnswer.FailureCode.TOO_LARGE, "the parts are too large");
+      }
+      ByteString content = parts.apply(number);
+      bytes += content.size();
+      result.addParts(StoredPart.newBuilder().setNumber(number).setContent(content));
+    }
+    return new KvAnswer.Committed(0, 0, List.of(result.build()));
+  }
+
+  static KvAnswer answer(Status status) {
+    return new KvAnswer.Committed(
+        0, 0, List.of(CommandResult.newBuilder().setStatus(status).build()));
+  }
+}

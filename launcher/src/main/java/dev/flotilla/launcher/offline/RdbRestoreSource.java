@@ -1,0 +1,168 @@
+package dev.flotilla.launcher.offline;
+
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.replay.Workspace;
+import dev.flotilla.backup.restore.Rebuild;
+import dev.flotilla.backup.restore.RestoreRefusedException;
+import dev.flotilla.backup.restore.RestoreSource;
+import dev.flotilla.backup.restore.RestoredCluster;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.kv.KvSettings;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.DamagedInputException;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.file.ScratchFiles;
+import dev.flotilla.transfer.rdb.RdbSource;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * Builds a cluster's groups from RDB files. Every file is read to its checksum before any node gets
+ * data, so a damaged file changes nothing.
+ */
+public final class RdbRestoreSource implements RestoreSource {
+  private final List<Path> files;
+  private final String description;
+  private final long savedMillis;
+  private final boolean partial;
+  private final ScratchFiles scratch;
+  private final Supplier<CopyProgress> reading;
+  private final CopyReport report;
+
+  /**
+   * @param partial whether the cluster is founded although keys are left out
+   * @param problems gets a line for each key that is left out
+   */
+  public RdbRestoreSource(
+      RdbFiles files,
+      boolean partial,
+      ScratchFiles scratch,
+      Supplier<CopyProgress> reading,
+      Consumer<String> problems)
+      throws IOException {
+    this.files = files.paths();
+    this.description = files.description();
+    this.savedMillis = Files.getLastModifiedTime(this.files.getFirst()).toMillis();
+    this.partial = partial;
+    this.scratch = scratch;
+    this.reading = reading;
+    this.report = new CopyReport("not imported", problems);
+  }
+
+  @Override
+  public String description() {
+    return description;
+  }
+
+  @Override
+  public String place() {
+    return files.stream()
+        .map(file -> file.normalize().toString())
+        .collect(Collectors.joining(", "));
+  }
+
+  @Override
+  public String cluster() {
+    return "";
+  }
+
+  @Override
+  public long millis() {
+    return savedMillis;
+  }
+
+  @Override
+  public List<String> keyspaces() {
+    return List.of();
+  }
+
+  public CopyReport report() {
+    return report;
+  }
+
+  @Override
+  public void readThrough() throws IOException {
+    copy(new CountingTarget(report), savedMillis);
+    requireComplete();
+  }
+
+  @Override
+  public RestoredCluster rebuild(
+      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      throws IOException {
+    if (founded.level() < Levels.V0_6) {
+      throw new RestoreRefusedException(
+          "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
+          "Start every node with that release, and repeat the command.");
+    }
+    RandomGenerator stamps = new SplittableRandom(options.generation());
+    KvSettings limits = KvSettings.of(founded.settings());
+    RestoredCluster built =
+        Rebuild.ofKeys(
+            load -> {
+              copy(
+                  new BulkLoadTarget(load, limits, stamps, scratch, report),
+                  options.nowMicros() / 1_000);
+              requireComplete();
+            },
+            name ->
+                report.omit(
+                    "an earlier value of " + SourceKey.describe(name), "the key comes again"),
+            founded,
+            options,
+            workspace,
+            progress);
+    try {
+      requireComplete();
+    } catch (RestoreRefusedException e) {
+      built.close();
+      throw e;
+    }
+    return built;
+  }
+
+  private void copy(KeyTarget target, long nowMillis) throws IOException {
+    RdbFileSequence source =
+        new RdbFileSequence(files, input -> new RdbSource(input, partial, () -> nowMillis, report));
+    try (source) {
+      Copier.copy(source, target, reading.get());
+    } catch (TransferException e) {
+      throw CommandFailure.failed(
+          source.currentFile() + ": " + e.getMessage(),
+          e.getCause() instanceof DamagedInputException
+              ? "No node was changed. Repeat the command with a whole file."
+              : e.advice(),
+          e);
+    } catch (UncheckedIOException e) {
+      throw new IOException(e.getMessage(), e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the restore was interrupted", e);
+    }
+  }
+
+  private void requireComplete() throws RestoreRefusedException {
+    if (report.failed() > 0 && !partial) {
+      throw new RestoreRefusedException(
+          "%,d of the keys and libraries cannot be imported as they are".formatted(report.failed()),
+          "flotilla restore --dry-run names them too. To found the cluster all the same, add --partial.");
+    }
+  }
+
+  @Override
+  public void close() {}
+}

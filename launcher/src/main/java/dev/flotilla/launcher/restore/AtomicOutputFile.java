@@ -1,0 +1,52 @@
+package dev.flotilla.launcher.restore;
+
+import dev.flotilla.backup.storage.PrivateFiles;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.text.TextFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Objects;
+
+/** A private file that gets its name only when it is complete and durable. */
+final class AtomicOutputFile implements Closeable {
+  private final Path file;
+  private final Path unfinished;
+  private final FileChannel channel;
+
+  /** Deletes what a killed command has left of the same file. */
+  AtomicOutputFile(Path file) {
+    this.file = file.toAbsolutePath();
+    unfinished = this.file.resolveSibling("." + file.getFileName() + ".unfinished");
+    try {
+      Files.deleteIfExists(unfinished);
+      channel = PrivateFiles.createFile(unfinished);
+    } catch (IOException e) {
+      throw CommandFailure.failed(file + " cannot be written: " + TextFile.why(e) + ".", "", e);
+    }
+    unfinished.toFile().deleteOnExit();
+  }
+
+  /** The stream has no buffer, so {@link #commit} sees every byte. */
+  PrintStream stream() {
+    return new PrintStream(Channels.newOutputStream(channel), false, StandardCharsets.UTF_8);
+  }
+
+  void commit() throws IOException {
+    channel.force(true);
+    Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+    PrivateFiles.sync(Objects.requireNonNull(file.getParent()));
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+    Files.deleteIfExists(unfinished);
+  }
+}

@@ -1,0 +1,324 @@
+package dev.flotilla.launcher.restore;
+
+import dev.flotilla.backup.archive.RestoreGoal;
+import dev.flotilla.backup.progress.ProgressMeter;
+import dev.flotilla.backup.restore.ArchiveSource;
+import dev.flotilla.backup.restore.BackupKeys;
+import dev.flotilla.backup.restore.RestoreRefusedException;
+import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.launcher.archive.BackupFailures;
+import dev.flotilla.launcher.archive.OpenArchive;
+import dev.flotilla.launcher.archive.ProgressDisplay;
+import dev.flotilla.launcher.archive.RestoreOptions;
+import dev.flotilla.launcher.archive.TargetOptions;
+import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.ExchangeConnection;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.offline.BackupKeySource;
+import dev.flotilla.launcher.offline.CountingTarget;
+import dev.flotilla.launcher.offline.DryRunTarget;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.Copier;
+import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.KeyTarget;
+import dev.flotilla.transfer.cluster.StoreConnection;
+import dev.flotilla.transfer.cluster.StoreTarget;
+import dev.flotilla.transfer.file.ScratchFiles;
+import dev.flotilla.transfer.jsonl.JsonTarget;
+import dev.flotilla.transfer.rdb.RdbTarget;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "undelete",
+    description = {
+      "Copies a prefix or a database from a backup into the running cluster or a file.",
+      "",
+      "It needs no second cluster. It names each key that exists already, and leaves that key as it is.",
+      "Keys that have expired since are left out. If the command is interrupted, repeat it.",
+      "",
+      "Exit code 3 if the backup has no such key at that time, and 1 if a key could not be copied."
+    },
+    footer = {
+      "  flotilla undelete /backups --database 0 --to 2026-03-01T14:05:07.412Z --dry-run",
+      "  flotilla undelete /backups --database 0 --to 2026-03-01T14:05:07.412Z --into-database 1",
+      "  flotilla undelete /backups --prefix shop/orders/ --to -10m --into-prefix old/orders/",
+      "  flotilla undelete s3://backups/shop --key backup.key --prefix redis/ --to -1h --file old.rdb"
+    })
+public final class UndeleteCommand implements Callable<Integer> {
+  private enum Format {
+    JSONL,
+    RDB
+  }
+
+  @Parameters(paramLabel = "TARGET", description = "The backups: a folder, or s3://BUCKET/PREFIX.")
+  private String location = "";
+
+  @Mixin private UndeleteScope scope = new UndeleteScope();
+
+  @Option(
+      names = "--to",
+      paramLabel = "TIME|BACKUP|end",
+      description =
+          "Reads the keys as they were just before a time such as 2026-03-01T14:05:07.412Z or -5m, in one backup, or at the archive's end. Default: latest, the newest cut.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--generation",
+      paramLabel = "NAME",
+      description = "Chooses the generation, if several have that time.")
+  private @Nullable String generation;
+
+  @Option(
+      names = "--shift-ttl",
+      description = "Keys keep the time to live that they had left, instead of their deadline.")
+  private boolean shiftTtl;
+
+  @Option(
+      names = "--file",
+      paramLabel = "FILE",
+      description = "Writes a file for flotilla import, and needs no cluster.")
+  private @Nullable Path file;
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description = "jsonl or rdb. Default: rdb if the file's name ends in .rdb, otherwise jsonl.")
+  private @Nullable Format format;
+
+  @Option(
+      names = "--overwrite",
+      description = "Replaces the keys, or the file, that exist already.")
+  private boolean overwrite;
+
+  @Option(
+      names = "--dry-run",
+      description = "Counts the keys, names those that exist already, and writes nothing.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--work-dir",
+      paramLabel = "FOLDER",
+      description =
+          "Where the backup is unpacked. It needs room for twice the cluster's data. Default: the temporary folder.")
+  private @Nullable Path workDirectory;
+
+  @Mixin private TargetOptions target = new TargetOptions();
+  @Mixin private ClientOptions options = new ClientOptions();
+
+  private final Terminal terminal;
+  private final Map<String, @Nullable Object> document = Json.object();
+  private long overwritten;
+
+  /** Copies the keys of an unpacked backup, of which {@code sources} opens any number of passes. */
+  private interface Destination {
+    CopyReport copy(Function<CopyReport, KeySource> sources, ScratchFiles scratch)
+        throws InterruptedException;
+  }
+
+  public UndeleteCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    scope.validate();
+    RestoreGoal goal = RestoreOptions.goal(to, Instant.now());
+    if (file == null && format != null) {
+      throw CommandFailure.usage("--format needs --file.", "");
+    }
+    try {
+      CopyReport report = file == null ? intoCluster(goal) : intoFile(goal, file);
+      print(report);
+      return report.failed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+    } catch (RestoreRefusedException e) {
+      throw CommandFailure.failed(
+          BackupFailures.sentence(String.valueOf(e.getMessage())), e.advice(), e);
+    } catch (IOException | StateStorageException e) {
+      throw BackupFailures.ofRebuilding(e, "twice the data");
+    }
+  }
+
+  private CopyReport intoCluster(RestoreGoal goal) throws IOException, InterruptedException {
+    try (FlotillaClient client = options.connect()) {
+      int level;
+      try (ExchangeConnection exchange = options.exchange()) {
+        level = exchange.level();
+      }
+      return read(
+          goal, false, (sources, scratch) -> write(sources, options.bulk(client), level, scratch));
+    }
+  }
+
+  private CopyReport write(
+      Function<CopyReport, KeySource> sources,
+      StoreConnection cluster,
+      int level,
+      ScratchFiles scratch)
+      throws InterruptedException {
+    if (dryRun || overwrite) {
+      CopyReport check = newReport();
+      Copier.copy(
+          sources.apply(check),
+          new DryRunTarget(cluster, check),
+          options.progress(terminal, "checked"));
+      overwritten = overwrite ? check.kept() : 0;
+      if (dryRun) {
+        return check;
+      }
+    }
+    terminal.whenInterrupted("Some keys may be written. Repeat the command with the same time.");
+    CopyReport report = newReport();
+    RandomGenerator stamps = new SplittableRandom(new SecureRandom().nextLong());
+    return copy(
+        sources,
+        new StoreTarget(
+            cluster, level, !overwrite, System::currentTimeMillis, stamps, scratch, report),
+        report);
+  }
+
+  private CopyReport intoFile(RestoreGoal goal, Path path)
+      throws IOException, InterruptedException {
+    if (path.toString().equals("-")
+        || (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
+            && !Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS))) {
+      throw CommandFailure.usage("--file: " + path + " is not a regular file.", "");
+    }
+    if (Files.exists(path) && !overwrite) {
+      throw CommandFailure.failed(
+          path + " exists already.", "Choose another name, or add --overwrite.");
+    }
+    boolean isRdb = format == null ? path.toString().endsWith(".rdb") : format == Format.RDB;
+    if (isRdb && !scope.into().startsWith(RedisKeys.ROOT)) {
+      throw CommandFailure.usage(
+          "An RDB file holds only the keys of Redis's databases.",
+          "Give --database or --prefix redis/, or write JSON lines.");
+    }
+    CopyReport report = newReport();
+    if (dryRun) {
+      return read(goal, !isRdb, (sources, _) -> copy(sources, new CountingTarget(report), report));
+    }
+    try (AtomicOutputFile out = new AtomicOutputFile(path)) {
+      read(
+          goal,
+          !isRdb,
+          (sources, scratch) ->
+              copy(
+                  sources,
+                  isRdb
+                      ? new RdbTarget(out.stream(), scratch, report)
+                      : new JsonTarget(out.stream(), report),
+                  report));
+      out.commit();
+    }
+    return report;
+  }
+
+  private CopyReport copy(
+      Function<CopyReport, KeySource> sources, KeyTarget into, CopyReport report)
+      throws InterruptedException {
+    Copier.copy(sources.apply(report), into, options.progress(terminal, "copied"));
+    return report;
+  }
+
+  private CopyReport newReport() {
+    return new CopyReport("not copied", terminal::problem);
+  }
+
+  private CopyReport read(RestoreGoal goal, boolean asStored, Destination destination)
+      throws IOException, InterruptedException {
+    Terminal text = options.json() ? terminal.withoutText() : terminal;
+    ProgressMeter progress = ProgressDisplay.meter(text);
+    String prefix = OneLine.ofBytes(scope.from().toByteArray());
+    try (WorkFolder work = new WorkFolder(workDirectory);
+        OpenArchive archive = target.open(location);
+        ArchiveSource source = ArchiveSource.open(archive.archive(), () -> {}, goal, generation)) {
+      if (goal instanceof RestoreGoal.Time(long millis)) {
+        source.rollForward(millis, scope.from());
+      }
+      Instant time = Instant.ofEpochMilli(source.trueMillis());
+      document.putAll(Json.object("cluster", source.cluster(), "time", time.toString()));
+      source.notices().forEach(terminal::problem);
+      text.line(
+          "Reading the prefix '%s' of the cluster %s, as of %s."
+              .formatted(prefix, source.cluster(), time));
+      BackupKeySource.Selection selection =
+          new BackupKeySource.Selection(
+              scope.from(), scope.into(), source.millis(), shiftTtl, asStored);
+      try (BackupKeys keys =
+          new BackupKeys(source.replay(work.workspace(), progress), work.workspace(), progress)) {
+        if (keys.scan(KeyInterval.ofPrefix(scope.from())).next() == null) {
+          throw CommandFailure.notFound(
+              "No key began with '%s' at %s.".formatted(prefix, time),
+              "Give --to a time before the deletion. A prefix is plain text, and one of Redis's keys needs --database.");
+        }
+        return destination.copy(
+            report -> new BackupKeySource(keys, selection, System::currentTimeMillis, report),
+            new ScratchFiles(work.path()));
+      }
+    }
+  }
+
+  private void print(CopyReport report) {
+    // A dry run counts every existing key as kept.
+    long kept = overwrite ? 0 : report.kept();
+    long written = report.written() + report.kept() - kept;
+    document.putAll(
+        Json.object(
+            "dryRun",
+            dryRun,
+            "written",
+            written,
+            "overwritten",
+            overwritten,
+            "kept",
+            kept,
+            "expired",
+            report.expired(),
+            "libraries",
+            report.libraries(),
+            "notCopied",
+            report.failed()));
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "%,d keys %s".formatted(written, dryRun ? "would be written" : "written")
+            + CopyReport.clause(overwritten, "of them over existing keys")
+            + CopyReport.clause(kept, "kept as they were")
+            + CopyReport.clause(report.expired(), "expired since")
+            + CopyReport.clause(
+                report.libraries(), report.libraries() == 1 ? "library" : "libraries")
+            + CopyReport.clause(report.failed(), "not copied"));
+    if (kept > 0) {
+      lines.add(
+          "For the old values of the kept keys, use --into-database, --into-prefix or --overwrite.");
+    }
+    if (report.expired() > 0) {
+      lines.add("With --shift-ttl, the expired keys come back with the time that they had left.");
+    }
+    options.print(terminal, document, lines.toArray(String[]::new));
+  }
+}

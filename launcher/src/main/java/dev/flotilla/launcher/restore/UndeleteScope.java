@@ -1,0 +1,71 @@
+package dev.flotilla.launcher.restore;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.RedisKeys;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that choose the keys of an undelete, and their new names. */
+final class UndeleteScope {
+  @Option(
+      names = "--database",
+      paramLabel = "N",
+      description = "Reads this database of the Redis port.")
+  private @Nullable Integer database;
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description =
+          "Reads the keys that begin with this text; with --database, within that database.")
+  private @Nullable String prefix;
+
+  @Option(
+      names = "--into-database",
+      paramLabel = "N",
+      description = "Writes into this database. It needs --database.")
+  private @Nullable Integer intoDatabase;
+
+  @Option(
+      names = "--into-prefix",
+      paramLabel = "PREFIX",
+      description = "Begins each name with this text, in place of --prefix.")
+  private @Nullable String intoPrefix;
+
+  void validate() {
+    if (database == null && prefix == null) {
+      throw CommandFailure.usage(
+          "Choose the keys with --database or --prefix.",
+          "--prefix redis/ chooses all databases, and --prefix '' all keys.");
+    }
+    if (database == null && intoDatabase != null) {
+      throw CommandFailure.usage("--into-database needs --database.", "");
+    }
+    if (isUnknown(database) || isUnknown(intoDatabase)) {
+      throw CommandFailure.usage(
+          "The databases are 0 to " + (CommandContext.DATABASES - 1) + ".", "");
+    }
+  }
+
+  private static boolean isUnknown(@Nullable Integer database) {
+    return database != null && (database < 0 || database >= CommandContext.DATABASES);
+  }
+
+  /** The prefix of the stored names in the backup. */
+  ByteString from() {
+    return stored(database, prefix);
+  }
+
+  /** The prefix that replaces {@link #from}. */
+  ByteString into() {
+    return stored(
+        intoDatabase == null ? database : intoDatabase, intoPrefix == null ? prefix : intoPrefix);
+  }
+
+  private static ByteString stored(@Nullable Integer database, @Nullable String prefix) {
+    ByteString text = ByteString.copyFromUtf8(prefix == null ? "" : prefix);
+    return database == null ? text : RedisKeys.of(database, text);
+  }
+}

@@ -1,0 +1,123 @@
+package dev.flotilla.launcher.offline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.rdb.RdbFileWriter;
+import dev.flotilla.redis.rdb.RdbLimits;
+import dev.flotilla.redis.rdb.RdbValueWriter;
+import dev.flotilla.redis.view.KeyType;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class RdbRestoreTest {
+  @TempDir Path temp;
+
+  private final CommandRun run = new CommandRun();
+
+  private Path rdb(String name, Consumer<RdbFileWriter> content) throws IOException {
+    Path path = temp.resolve(name);
+    try (OutputStream raw = Files.newOutputStream(path);
+        OutputStream out = name.endsWith(".gz") ? new GZIPOutputStream(raw) : raw) {
+      RdbFileWriter file = new RdbFileWriter(out);
+      content.accept(file);
+      file.finish();
+    }
+    return path;
+  }
+
+  private static Consumer<RdbFileWriter> key(int database, String name, long expiresAtMillis) {
+    return file -> {
+      try (RdbValueWriter value =
+          new RdbValueWriter(KeyType.STRING, new RdbLimits(100, 100), null)) {
+        value.add(new Element.Value(ByteString.copyFromUtf8("value")));
+        file.key(database, ByteString.copyFromUtf8(name), expiresAtMillis, value, null);
+      }
+    };
+  }
+
+  private static Consumer<RdbFileWriter> library(int result) {
+    return file ->
+        file.library(
+            ByteString.copyFromUtf8(
+                "#!lua name=lib\nredis.register_function('f', function() return "
+                    + result
+                    + " end)"));
+  }
+
+  /** Builds the groups from all RDB files in the folder. */
+  private int restore(boolean partial) throws IOException {
+    Path cluster =
+        Files.writeString(
+            temp.resolve("cluster.yaml"),
+            """
+            cluster: shop
+            data-dir: data
+            groups: [{name: g1, nodes: [n1]}]
+            nodes: [{name: n1, grpc: "127.0.0.1:7001", http: "127.0.0.1:8081"}]
+            balancer: {http: "127.0.0.1:8080"}
+            """);
+    return run.run(
+        "restore",
+        temp.toString(),
+        "--cluster=" + cluster,
+        "--work-dir=" + temp,
+        "--open",
+        "--dry-run",
+        "--partial=" + partial);
+  }
+
+  @Test
+  void theSameLibraryAndAnExpiredKeyAreNoConflict() throws IOException {
+    rdb("a.rdb", library(1).andThen(key(0, "k", 0)));
+    rdb("b.rdb.gz", library(1).andThen(key(0, "k", 1)).andThen(key(1, "k", 0)));
+    assertThat(restore(false)).as(run::err).isEqualTo(ExitCode.DONE);
+    assertThat(run.outLines()).contains("2 keys read, 1 expired, 1 library");
+  }
+
+  @Test
+  void aKeyInTwoFilesIsNamedAndNeedsPartial() throws IOException {
+    rdb("a.rdb", key(0, "k", 0));
+    rdb("b.rdb", key(0, "k", 0));
+    assertThat(restore(false)).isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(run.err()).contains("an earlier value of k in database 0", "--partial");
+    assertThat(restore(true)).isEqualTo(ExitCode.DONE);
+  }
+
+  @Test
+  void whatCannotComeIsNamed() throws IOException {
+    rdb("a.rdb", library(1).andThen(key(16, "k", 0)));
+    rdb("b.rdb", library(2));
+    assertThat(restore(false)).isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(run.err()).contains("k in database 16", "an earlier version of the library lib");
+  }
+
+  @Test
+  void aDamagedFileIsNamedAndRefusedEvenWithPartial() throws IOException {
+    rdb("a.rdb", key(0, "a", 0));
+    Path damaged = rdb("b.rdb", key(0, "b", 0));
+    byte[] bytes = Files.readAllBytes(damaged);
+    bytes[bytes.length - 10]++;
+    Files.write(damaged, bytes);
+    assertThat(restore(true)).isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("b.rdb", "checksum is wrong", "No node was changed");
+  }
+
+  @Test
+  void otherContentUnderTheSameNameIsAnotherSource() throws IOException {
+    RdbFiles files = new RdbFiles(List.of(rdb("a.rdb", key(0, "a", 0))));
+    String first = files.description();
+    rdb("a.rdb", key(0, "b", 0));
+    assertThat(files.description()).isNotEqualTo(first);
+  }
+}
