@@ -46,7 +46,7 @@ public final class ExternalSorter implements AutoCloseable {
 
   /** Adds a record. All records must be added before the first {@link #drain}. */
   public void add(int partition, byte[] key, byte[] value) {
-    buffered.add(new Buffered(partition, key, value));
+    buffered.add(new Buffered(partition, abbreviate(key), key, value));
     bufferedBytes += key.length + value.length + HEAP_BYTES_PER_RECORD;
     if (bufferedBytes >= memoryBytes) {
       writeRun();
@@ -81,7 +81,7 @@ public final class ExternalSorter implements AutoCloseable {
   }
 
   private void writeRun() {
-    buffered.sort((a, b) -> compare(a.partition, a.key, b.partition, b.key));
+    buffered.sort(ExternalSorter::compareBuffered);
     ByteBuffer out = ByteBuffer.allocate(MAX_BUFFER_BYTES);
     for (Buffered record : buffered) {
       int bytes = HEADER_BYTES + record.key.length + record.value.length;
@@ -113,6 +113,21 @@ public final class ExternalSorter implements AutoCloseable {
         : Integer.compare(partitionA, partitionB);
   }
 
+  /** Returns a key's first bytes, which decide most comparisons without a cache miss. */
+  private static long abbreviate(byte[] key) {
+    long first = 0;
+    for (int i = 0; i < Long.BYTES; i++) {
+      first = first << Byte.SIZE | (i < key.length ? key[i] & 0xFF : 0);
+    }
+    return first;
+  }
+
+  private static int compareBuffered(Buffered a, Buffered b) {
+    return a.partition == b.partition && a.abbreviatedKey != b.abbreviatedKey
+        ? Long.compareUnsigned(a.abbreviatedKey, b.abbreviatedKey)
+        : compare(a.partition, a.key, b.partition, b.key);
+  }
+
   private static int compareRuns(Run a, Run b) {
     int order = compare(a.partition, a.key, b.partition, b.key);
     return order != 0 ? order : Long.compare(a.end, b.end);
@@ -133,7 +148,7 @@ public final class ExternalSorter implements AutoCloseable {
   }
 
   @SuppressWarnings("ArrayRecordComponent")
-  private record Buffered(int partition, byte[] key, byte[] value) {}
+  private record Buffered(int partition, long abbreviatedKey, byte[] key, byte[] value) {}
 
   /** A cursor in a run. It holds no value, because thousands of runs may each be at a large one. */
   private final class Run {
