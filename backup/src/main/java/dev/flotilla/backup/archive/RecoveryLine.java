@@ -163,8 +163,8 @@ final class RecoveryLine {
   }
 
   private void truncate(Position from) {
-    while (includes(from)) {
-      millis = Math.min(millis, logOf(from).removeLast().stampMillis);
+    millis = Math.min(millis, from.stampMillis);
+while (includes(from)) { logOf(from).removeLast();
     }
   }
 
