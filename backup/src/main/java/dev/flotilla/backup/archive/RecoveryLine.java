@@ -164,7 +164,8 @@ final class RecoveryLine {
 
   private void truncate(Position from) {
     millis = Math.min(millis, from.stampMillis);
-while (includes(from)) { logOf(from).removeLast();
+    while (includes(from)) {
+      logOf(from).removeLast();
     }
   }
 

@@ -102,13 +102,14 @@ final class RollForwardTest {
     assertThat(gainedBy(450)).containsExactly(2L, 2L);
   }
 
-@Test
-void theUnstampedEntryOfALaterElectionDoesNotChangeTheTime() throws IOException {
-write(1, 3_000, TICK);
-write(1, -start, TICK);
-archive();
-Detour detour = Detour.of(rig.archive, rig.archive.generations());
-RestorePoint cut = detour.choose(new RestoreGoal.Time(start + 2_000));
-assertThat(detour.rollForward(cut, start + 2_000, ByteString.EMPTY).cut().getMillis()).isEqualTo(start + 2_000);
-}
+  @Test
+  void theUnstampedEntryOfALaterElectionDoesNotChangeTheTime() throws IOException {
+    write(1, 3_000, TICK);
+    write(1, -start, TICK);
+    archive();
+    Detour detour = Detour.of(rig.archive, rig.archive.generations());
+    RestorePoint cut = detour.choose(new RestoreGoal.Time(start + 2_000));
+    assertThat(detour.rollForward(cut, start + 2_000, ByteString.EMPTY).cut().getMillis())
+        .isEqualTo(start + 2_000);
+  }
 }

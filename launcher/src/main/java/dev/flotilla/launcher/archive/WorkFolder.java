@@ -40,6 +40,10 @@ public final class WorkFolder implements AutoCloseable {
    * @param parent null for the system's temporary folder
    */
   public WorkFolder(@Nullable Path parent) throws IOException {
+    this(parent, RocksDbResources.Options.DEFAULT);
+  }
+
+  public WorkFolder(@Nullable Path parent, RocksDbResources.Options memory) throws IOException {
     Path home = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
     if (!Files.isDirectory(home)) {
       TargetSpelling.checkExpanded(home.toString());
@@ -57,7 +61,7 @@ public final class WorkFolder implements AutoCloseable {
         libraries.addFirst(Path.of(installed));
       }
       RocksDbLibrary.load(libraries);
-      resources = new RocksDbResources();
+      resources = new RocksDbResources(memory);
       workspace = Workspace.onRocksDb(disk, resources);
     } catch (IOException | RuntimeException e) {
       DiskFiles.closeAfter(e, this::delete);

@@ -6,6 +6,7 @@ import dev.flotilla.backup.restore.ArchiveSource;
 import dev.flotilla.backup.restore.BackupKeys;
 import dev.flotilla.backup.restore.RestoreRefusedException;
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.ProgressDisplay;
@@ -70,6 +71,10 @@ import picocli.CommandLine.Parameters;
       "  flotilla undelete s3://backups/shop --key backup.key --prefix redis/ --to -1h --file old.rdb"
     })
 public final class UndeleteCommand implements Callable<Integer> {
+  /** A sequential read gains little from a block cache, and the client needs that memory. */
+  private static final RocksDbResources.Options SMALL_CACHE =
+      new RocksDbResources.Options(32L << 20, 16L << 20, 8L << 20, 1, 1);
+
   private enum Format {
     JSONL,
     RDB
@@ -254,7 +259,7 @@ public final class UndeleteCommand implements Callable<Integer> {
     Terminal text = options.json() ? terminal.withoutText() : terminal;
     ProgressMeter progress = ProgressDisplay.meter(text);
     String prefix = OneLine.ofBytes(scope.from().toByteArray());
-    try (WorkFolder work = new WorkFolder(workDirectory);
+    try (WorkFolder work = new WorkFolder(workDirectory, SMALL_CACHE);
         OpenArchive archive = target.open(location);
         ArchiveSource source = ArchiveSource.open(archive.archive(), () -> {}, goal, generation)) {
       if (goal instanceof RestoreGoal.Time(long millis)) {
