@@ -26,6 +26,14 @@ public record ProcessSize(
   /** The caches' part of the heap, unless the start script gives them less. */
   private static final int CACHE_PART = 4;
 
+  /**
+   * The caches leave at least this much heap for the young generation, the log's entries and the
+   * process itself. Otherwise the old generation overflows, and every collection is a full one.
+   */
+  private static final long UNCACHED_HEAP_BYTES = 96 * MIB;
+
+  private static final long MIN_CACHE_BYTES = 8 * MIB;
+
   private static final long MIN_ENGINE_BYTES = 48 * MIB;
   private static final long MAX_MEMTABLE_BYTES = 2_048 * MIB;
 
@@ -39,8 +47,14 @@ public record ProcessSize(
         properties.getProperty("flotilla.memory.source", ""),
         heap,
         Long.parseLong(properties.getProperty("flotilla.memory.direct", "0")) * MIB,
-        Math.min(heap / CACHE_PART, caches == null ? heap : Long.parseLong(caches) * MIB),
+        Math.min(cacheBytes(heap), caches == null ? heap : Long.parseLong(caches) * MIB),
         Runtime.getRuntime().availableProcessors());
+  }
+
+  /** Returns the heap of the write-back caches. The change histories take as much again. */
+  static long cacheBytes(long heapBytes) {
+    return Math.min(
+        heapBytes / CACHE_PART, Math.max(MIN_CACHE_BYTES, (heapBytes - UNCACHED_HEAP_BYTES) / 2));
   }
 
   /**

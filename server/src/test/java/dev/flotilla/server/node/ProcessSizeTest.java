@@ -59,6 +59,15 @@ final class ProcessSizeTest {
     assertThat(Tuning.DEFAULT.raft(247 * MIB)).isEqualTo(Tuning.DEFAULT.raft());
   }
 
+  /** Under a bulk load, a node with three groups holds about 50 MiB besides its caches. */
+  @Test
+  void theCachesOfTheSmallestHeapLeaveRoomInTheOldGeneration() {
+    long heap = 124 * MIB;
+
+    assertThat(2 * ProcessSize.cacheBytes(heap) + 50 * MIB).isLessThan(heap * 2 / 3);
+    assertThat(ProcessSize.cacheBytes(248 * MIB)).isEqualTo(62 * MIB);
+  }
+
   private static ProcessSize size(long memory, long heap, long direct, int cores) {
     return new ProcessSize(memory * MIB, "a test", heap * MIB, direct * MIB, 0, cores);
   }
