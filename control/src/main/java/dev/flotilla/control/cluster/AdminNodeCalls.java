@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 public final class AdminNodeCalls implements NodeCalls {
   private static final long STATUS_SECONDS = 2;
 
-  /** A new member receives the group's whole state within this time, or the call is repeated. */
-  private static final long CHANGE_MINUTES = 60;
+  /** A change of members is awaited this much longer than its new member may take to catch up. */
+  private static final long CHANGE_MARGIN_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
   private final ClusterAdmin admin;
 
@@ -37,8 +37,9 @@ public final class AdminNodeCalls implements NodeCalls {
   @Override
   public CompletableFuture<Optional<ChangeMembersProgress>> changeMembers(
       int node, String address, ChangeMembersRequest request) {
+    long millis = request.getTimeoutMillis() + CHANGE_MARGIN_MILLIS;
     return admin
-        .changeMembers(address, request, Deadline.after(CHANGE_MINUTES, TimeUnit.MINUTES), _ -> {})
+        .changeMembers(address, request, Deadline.after(millis, TimeUnit.MILLISECONDS), _ -> {})
         .exceptionally(_ -> Optional.empty());
   }
 }

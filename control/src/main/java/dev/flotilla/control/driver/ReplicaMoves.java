@@ -29,8 +29,11 @@ final class ReplicaMoves {
   /** A leader that has refused a change is asked again after this time. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Enough for a large group's snapshot at the default rate. */
-  private static final int CATCH_UP_MILLIS = (int) TimeUnit.MINUTES.toMillis(55);
+  private static final long MIN_CATCH_UP_MILLIS = TimeUnit.MINUTES.toMillis(55);
+  private static final long MAX_CATCH_UP_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+  /** A third of a snapshot's rate under load, because the files are larger than the data. */
+  private static final long CATCH_UP_BYTES_PER_MILLI = 4 << 10;
 
   private final NodeCalls nodes;
 
@@ -106,9 +109,17 @@ final class ReplicaMoves {
       AddMember.Builder added =
           AddMember.newBuilder().setNode(to).setAddress(state.addresses().getOrDefault(to, ""));
       request.setReplace(ReplaceMember.newBuilder().setNode(from).setReplacement(added));
-      send(state, leader, request.setTimeoutMillis(CATCH_UP_MILLIS).build(), nowNanos);
+      send(state, leader, request.setTimeoutMillis(catchUpMillis(leader)).build(), nowNanos);
     }
     return false;
+  }
+
+  private static int catchUpMillis(ReplicaStatus leader) {
+    return (int)
+        Math.clamp(
+            leader.getStateBytes() / CATCH_UP_BYTES_PER_MILLI,
+            MIN_CATCH_UP_MILLIS,
+            MAX_CATCH_UP_MILLIS);
   }
 
   private static boolean hosts(NodeReports reports, int node, int group) {

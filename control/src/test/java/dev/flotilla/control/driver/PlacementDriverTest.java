@@ -94,6 +94,18 @@ class PlacementDriverTest {
             "done move the replica of g2 from n6 to n1");
   }
 
+  /** While clients are busy, a snapshot is sent at 12 MiB per second. */
+  @Test
+  void aLargeGroupsNewReplicaHasTimeForItsSnapshot() {
+    cluster.bytes.put(2, 42 * GIB);
+    drive();
+    cluster.down.add(6);
+    cluster.pass(WAIT.plus(A_MOMENT));
+
+    assertThat(Duration.ofMillis(cluster.memberChanges.getFirst().getTimeoutMillis()))
+        .isGreaterThan(Duration.ofSeconds(42 * GIB / (12 << 20)));
+  }
+
   @Test
   void aPausedNodeIsReplacedOnlyAfterItsPause() {
     drive();
