@@ -9,9 +9,11 @@ import dev.flotilla.raft.snapshot.SnapshotDamagedException;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
+import dev.flotilla.raft.snapshot.StagedCheckpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,10 +29,20 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotWorker implements SnapshotExchange.Listener {
   private static final Logger log = LoggerFactory.getLogger(SnapshotWorker.class);
 
+  private record Publication(
+      int group, StagedCheckpoint files, SnapshotMeta base, long stampMillis) {}
+
   private final Disk disk;
   private final ApplyEvent.Listener listener;
   private final SnapshotExchange exchange;
   private final ArrayDeque<Runnable> jobs = new ArrayDeque<>();
+
+  /**
+   * The checkpoints that are being checksummed, at most one for each group. They take turns with
+   * the transfers, which would time out while a large one is read at once.
+   */
+  private final ArrayDeque<Publication> publications = new ArrayDeque<>();
+
   private volatile Runnable wakeUp = () -> {};
 
   private boolean failed;
@@ -62,7 +74,24 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   public void publish(int group, String staging, SnapshotMeta base, long stampMillis) {
-    add(() -> publishNow(group, staging, base, stampMillis));
+    add(() -> {
+      try {
+        advance(new Publication(group, new StagedCheckpoint(disk, staging), base, stampMillis));
+      } catch (IOException e) {
+        notStored(group, base, e);
+      }
+    });
+  }
+
+  /** Ends the group's work without a report. Must be called on this worker's thread. */
+  public void unregister(int group) throws IOException {
+    exchange.unregister(group);
+    for (Publication publication : List.copyOf(publications)) {
+      if (publication.group() == group) {
+        publications.remove(publication);
+        publication.files().close();
+      }
+    }
   }
 
   public void send(int group, int peer, long term, StoredSnapshot snapshot) {
@@ -101,10 +130,14 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       return Long.MAX_VALUE;
     }
     try {
+      if (!publications.isEmpty()) {
+        advance(publications.remove());
+      }
       for (Runnable job = poll(); job != null; job = poll()) {
         job.run();
       }
-      return exchange.pass();
+      long waitNanos = exchange.pass();
+      return publications.isEmpty() ? waitNanos : 0;
     } catch (UncheckedIOException e) {
       // After a disk failure nothing on the disk is retried (H32).
       failed = true;
@@ -136,18 +169,28 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     }
   }
 
-  private void publishNow(int group, String staging, SnapshotMeta base, long stampMillis) {
+  private void advance(Publication publication) {
+    int group = publication.group();
     SnapshotStore store = exchange.store(group);
     try {
-      StoredSnapshot snapshot = store.publish(staging, base, stampMillis);
+      if (!publication.files().advance()) {
+        publications.add(publication);
+        return;
+      }
+      StoredSnapshot snapshot =
+          store.publish(publication.files(), publication.base(), publication.stampMillis());
       listener.onEvent(new ApplyEvent.SnapshotPublished(group, snapshot));
     } catch (IOException e) {
-      throwIfDiskFailed(e);
-      log.warn("group {}: snapshot at {} not stored", group, base.index(), e);
-      listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not stored: " + e.getMessage()));
+      notStored(group, publication.base(), e);
       return;
     }
     prune(group, () -> store.prune(1));
+  }
+
+  private void notStored(int group, SnapshotMeta base, IOException failure) {
+    throwIfDiskFailed(failure);
+    log.warn("group {}: snapshot at {} not stored", group, base.index(), failure);
+    listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not stored: " + failure.getMessage()));
   }
 
   /** A full disk and a damaged snapshot are tolerated; any other failure stops the node. */

@@ -61,12 +61,14 @@ public sealed interface Input {
    *
    * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
    *     one has this much more time to catch up
-   * @param hasRoom whether the log may grow for followers in other sites
+   * @param hasRoom whether the log may grow for followers whose snapshot would be expensive
+   * @param isLarge whether a snapshot is larger than the log may become
    */
-  record Compact(long index, long transferNanos, boolean hasRoom) implements Input {
+  record Compact(long index, long transferNanos, boolean hasRoom, boolean isLarge)
+      implements Input {
     /** For a small state. */
     public Compact(long index) {
-      this(index, 0, true);
+      this(index, 0, true, false);
     }
   }
 

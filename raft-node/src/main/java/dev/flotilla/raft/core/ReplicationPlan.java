@@ -11,8 +11,9 @@ package dev.flotilla.raft.core;
  * most {@link #PIN_NANOS} more than the transfer may take: a slow follower must not fill the
  * leader's disk (H53).
  *
- * <p>A snapshot costs far more on a link between sites. So the log keeps all that a distant
- * follower lacks, however silent or slow it is, until the node says that it has no room.
+ * <p>A snapshot costs far more than the log if the state is large, or on a link between sites. The
+ * log then keeps all that a follower lacks, however silent or slow it is, until the node says that
+ * it has no room.
  */
 final class ReplicationPlan {
   static final long PIN_NANOS = 60_000_000_000L;
@@ -34,6 +35,7 @@ final class ReplicationPlan {
   private long transferNanos;
 
   private boolean hasRoom;
+  private boolean isLarge;
 
   ReplicationPlan(ReplicaState replica, ProgressTracker followers) {
     this.replica = replica;
@@ -95,6 +97,7 @@ final class ReplicationPlan {
   void compact(Input.Compact request) {
     transferNanos = request.transferNanos();
     hasRoom = request.hasRoom();
+    isLarge = request.isLarge();
     wantedIndex = Math.max(wantedIndex, request.index());
     compactNow();
   }
@@ -113,7 +116,7 @@ final class ReplicationPlan {
       if (replica.nowNanos - transferNanos < progress.pinnedUntilNanos) {
         index = Math.min(index, progress.pinnedIndex);
       }
-      if (hasRoom && progress.inflights.isDistant()) {
+      if (hasRoom && (isLarge || progress.inflights.isDistant())) {
         index = Math.min(index, lacksAfter(progress));
       }
     }

@@ -275,7 +275,7 @@ final class ReplicaSet {
     } finally {
       closeFolder(replica);
     }
-    Step unregister = () -> context.snapshots.exchange().unregister(group);
+    Step unregister = () -> context.snapshots.unregister(group);
     context.applier.submit(new ApplierWork.Close(group, () -> offLoop(group, unregister, then)));
   }
 

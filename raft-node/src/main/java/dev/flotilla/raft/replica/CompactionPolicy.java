@@ -15,8 +15,11 @@ import java.util.concurrent.TimeUnit;
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
 
-  /** An eighth of the default limit, which all snapshots of a node share. */
+  /** All snapshots of a node share its rate limit, so one counts on only this part of it. */
+  private static final int RATE_LIMIT_DIVISOR = 8;
+
   private static final long SLOW_TRANSFER_BYTES_PER_SECOND = 8 << 20;
+  private static final long MAX_TRANSFER_SECONDS = 7 * 24 * 3_600;
 
   private final long compactBytes;
   private final long compactEntries;
@@ -38,6 +41,9 @@ final class CompactionPolicy {
   /** No entry up to this index is kept for an agent. */
   private long givenUpIndex;
 
+  /** Where the last compaction asked to cut the log. */
+  private long requestedIndex;
+
   CompactionPolicy(NodeOptions.Limits limits, GroupLog log, long nowNanos) {
     notBeforeNanos = nowNanos;
     compactBytes = limits.compactBytes();
@@ -47,9 +53,17 @@ final class CompactionPolicy {
     bytes = log.sizeBytes();
   }
 
-  /** How long a snapshot of this size may take to arrive, in whole seconds. */
-  static long transferNanos(long snapshotBytes) {
-    return TimeUnit.SECONDS.toNanos(snapshotBytes / SLOW_TRANSFER_BYTES_PER_SECOND);
+  /**
+   * How long a snapshot of this size may take to arrive, in whole seconds.
+   *
+   * @param rateLimit bytes per second; 0 = none
+   */
+  static long transferNanos(long snapshotBytes, long rateLimit) {
+    long bytesPerSecond =
+        rateLimit == 0
+            ? SLOW_TRANSFER_BYTES_PER_SECOND
+            : Math.clamp(rateLimit / RATE_LIMIT_DIVISOR, 1, SLOW_TRANSFER_BYTES_PER_SECOND);
+    return TimeUnit.SECONDS.toNanos(Math.min(snapshotBytes / bytesPerSecond, MAX_TRANSFER_SECONDS));
   }
 
   void applied(long count, long size) {
@@ -68,6 +82,7 @@ final class CompactionPolicy {
   /** The flush failed because the disk is full. */
   void failed(long nowNanos) {
     flushing = false;
+    forced = false;
     entries += entriesAtFlush;
     bytes += bytesAtFlush;
     notBeforeNanos = nowNanos + RETRY_NANOS;
@@ -102,7 +117,16 @@ final class CompactionPolicy {
   /** Returns where to cut the log, once the state up to {@code flushedIndex} is durable. */
   long end(long flushedIndex, GroupLog log, long archived) {
     flushing = false;
-    return Math.min(beforeReserve(flushedIndex, log), keptAfter(archived));
+    requestedIndex = Math.min(beforeReserve(flushedIndex, log), keptAfter(archived));
+    return requestedIndex;
+  }
+
+  /**
+   * Returns whether the last compaction was forced and still waits for a follower's snapshot.
+   * Another flush would then free nothing.
+   */
+  boolean isForcedCutPending(GroupLog log) {
+    return forced && log.base().index() < requestedIndex;
   }
 
   private long beforeReserve(long flushedIndex, GroupLog log) {

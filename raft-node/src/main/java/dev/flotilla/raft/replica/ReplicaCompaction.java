@@ -35,14 +35,16 @@ public final class ReplicaCompaction {
    * @param snapshotBytes of the last snapshot, which also has what the state's size leaves out
    */
   Input.Compact flushed(long index, long snapshotBytes) {
+    long stateBytes = Math.max(replica.stateSize().bytes(), snapshotBytes);
     long transferNanos =
-        CompactionPolicy.transferNanos(Math.max(replica.stateSize().bytes(), snapshotBytes));
+        CompactionPolicy.transferNanos(stateBytes, context.options.snapshots().bytesPerSecond());
     // A follower gets no room that writes may soon need.
     boolean hasSpace = !context.disk.isLow(context.nowNanos);
     return new Input.Compact(
         policy.end(index, stored, archived()),
         hasSpace ? transferNanos : 0,
-        hasSpace && !policy.isForced());
+        hasSpace && !policy.isForced(),
+        stateBytes > context.options.limits().maxWalBytes());
   }
 
   void failed(String reason) {
@@ -67,7 +69,9 @@ public final class ReplicaCompaction {
 
   /** The node's log is too large, and this group holds the oldest segment (H53). */
   public void startNow() {
-    if (policy.keptAfter(archived()) > stored.base().index()) {
+    // On a disk that runs low, the next compaction stops waiting for the follower.
+    boolean waits = policy.isForcedCutPending(stored) && !context.disk.isLow(context.nowNanos);
+    if (!waits && policy.keptAfter(archived()) > stored.base().index()) {
       start(true);
     }
   }

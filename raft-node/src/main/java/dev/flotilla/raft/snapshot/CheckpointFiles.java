@@ -30,11 +30,7 @@ public final class CheckpointFiles {
   private static SnapshotFile describe(DiskFile file, String name) throws IOException {
     ChecksumReader reader = new ChecksumReader(file, false);
     reader.advance(Long.MAX_VALUE);
-    return SnapshotFile.newBuilder()
-        .setName(name)
-        .setSizeBytes(reader.size())
-        .setCrc32C(reader.crc32c())
-        .build();
+    return reader.describe(name);
   }
 
   /** Why a list from another process cannot become files; empty when it can. */

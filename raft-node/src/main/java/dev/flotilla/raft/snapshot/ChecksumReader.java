@@ -1,5 +1,6 @@
 package dev.flotilla.raft.snapshot;
 
+import dev.flotilla.proto.raft.v1.SnapshotFile;
 import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,5 +55,9 @@ final class ChecksumReader {
 
   int crc32c() {
     return (int) crc.getValue();
+  }
+
+  SnapshotFile describe(String name) {
+    return SnapshotFile.newBuilder().setName(name).setSizeBytes(size()).setCrc32C(crc32c()).build();
   }
 }

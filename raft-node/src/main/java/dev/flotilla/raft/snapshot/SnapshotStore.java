@@ -196,6 +196,13 @@ public final class SnapshotStore {
    */
   public StoredSnapshot publish(String stagingDirectory, SnapshotMeta base, long stampMillis)
       throws IOException {
+    return publish(new StagedCheckpoint(disk, stagingDirectory), base, stampMillis);
+  }
+
+  /** Publishes a checkpoint whose files the caller may have checksummed already. */
+  public StoredSnapshot publish(StagedCheckpoint staged, SnapshotMeta base, long stampMillis)
+      throws IOException {
+    String stagingDirectory = staged.directory();
     SnapshotManifest.Builder manifest =
         SnapshotManifest.newBuilder()
             .setGroup(group)
@@ -205,12 +212,7 @@ public final class SnapshotStore {
             .setMembership(ByteString.copyFrom(MembershipCodec.encode(base.membership())))
             .setStampMillis(stampMillis)
             .setFormatVersion(ManifestFile.FORMAT_VERSION);
-    for (String name : disk.list(stagingDirectory)) {
-      if (!name.equals(ManifestFile.NAME)) {
-        manifest.addFiles(CheckpointFiles.syncAndDescribe(disk, stagingDirectory, name));
-      }
-    }
-    SnapshotManifest complete = manifest.build();
+    SnapshotManifest complete = manifest.addAllFiles(staged.finish()).build();
     Optional<String> error = ManifestFile.validationError(complete, group);
     if (error.isPresent()) {
       throw new SnapshotDamagedException("cannot publish " + stagingDirectory + ": " + error.get());

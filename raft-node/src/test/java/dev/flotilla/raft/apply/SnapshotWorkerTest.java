@@ -6,6 +6,7 @@ import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.Membership;
 import dev.flotilla.raft.core.SnapshotMeta;
+import dev.flotilla.raft.env.DiskFiles;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.ManualClock;
 import dev.flotilla.raft.env.SeededStreams;
@@ -15,6 +16,7 @@ import dev.flotilla.raft.node.MemoryNetwork;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -48,6 +50,44 @@ final class SnapshotWorkerTest {
         .hasSize(2)
         .allSatisfy(event -> assertThat(event).isInstanceOf(ApplyEvent.SnapshotPublished.class));
     assertThat(store.latest().orElseThrow().base()).isEqualTo(base(20));
+  }
+
+  /** The transfers of other groups run between the passes, and time out if one takes long. */
+  @Test
+  void aLargeCheckpointIsChecksummedInSeveralPasses() throws IOException {
+    SnapshotStore store = new SnapshotStore(disk, "snapshots", 1);
+    SnapshotWorker worker = worker(store);
+    worker.publish(1, largeCheckpoint(store), base(10), 0);
+
+    assertThat(worker.pass()).isZero();
+    assertThat(events).isEmpty();
+    worker.pass();
+
+    assertThat(events).singleElement().isInstanceOf(ApplyEvent.SnapshotPublished.class);
+    assertThat(store.latest().orElseThrow().bytes()).isEqualTo(6 << 20);
+    assertThat(store.verify(store.latest().orElseThrow())).isTrue();
+  }
+
+  @Test
+  void aReplicaCanBeDeletedWhileItsCheckpointIsChecksummed() throws IOException {
+    SnapshotStore store = new SnapshotStore(disk, "snapshots", 1);
+    SnapshotWorker worker = worker(store);
+    worker.publish(1, largeCheckpoint(store), base(10), 0);
+    worker.pass();
+
+    worker.unregister(1);
+    disk.deleteRecursively("snapshots");
+
+    assertThat(worker.pass()).isEqualTo(Long.MAX_VALUE);
+    assertThat(events).isEmpty();
+  }
+
+  private String largeCheckpoint(SnapshotStore store) throws IOException {
+    String staging = store.newStagingDirectory();
+    for (String name : List.of("a", "b")) {
+      DiskFiles.write(disk, staging + "/" + name, ByteBuffer.allocate(3 << 20));
+    }
+    return staging;
   }
 
   private SnapshotWorker worker(SnapshotStore store) {

@@ -151,7 +151,7 @@ class SnapshotTest {
     leader.acknowledge(2, 6);
     leader.step(new Input.Applied(6));
     leader.take();
-    leader.step(new Input.Compact(6, 300_000_000_000L, true));
+    leader.step(new Input.Compact(6, 300_000_000_000L, true, false));
     leader.pass(300_000);
     probeFails(leader);
     probeFails(leader);

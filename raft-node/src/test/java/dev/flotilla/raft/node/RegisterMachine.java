@@ -50,6 +50,8 @@ public final class RegisterMachine implements StateMachine {
   boolean screens;
 
   boolean closed;
+  int flushes;
+  StateMachine.Size size = new StateMachine.Size(0, 0);
 
   public RegisterMachine(Disk disk, String directory, boolean wantsGenesis) throws IOException {
     this.disk = disk;
@@ -161,6 +163,7 @@ public final class RegisterMachine implements StateMachine {
 
   @Override
   public AppliedPosition flush() {
+    flushes++;
     requireRoom();
     save(directory);
     return applied;
@@ -272,5 +275,10 @@ public final class RegisterMachine implements StateMachine {
 
   private static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  @Override
+  public StateMachine.Size size() {
+    return size;
   }
 }

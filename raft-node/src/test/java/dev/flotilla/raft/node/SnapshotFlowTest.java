@@ -6,6 +6,8 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.raft.snapshot.SnapshotExchange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +107,81 @@ final class SnapshotFlowTest {
       cluster.awaitEqualStates(GROUP);
       // H43: it is not sent one snapshot after the other.
       assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isBetween(1L, 2L);
+    }
+  }
+
+  @Test
+  void aSnapshotThatALowRateLimitSlowsIsNotOvertakenByCompaction() throws IOException {
+    try (RuntimeCluster cluster = duringASlowSnapshot()) {
+      overwrite(cluster, 200);
+      cluster.await(
+          "the follower has caught up",
+          120_000,
+          () -> {
+            cluster.run(1_000);
+            return cluster.replica(3, GROUP).getSnapshotsInstalled() > 0;
+          });
+      cluster.run(1_000);
+
+      assertThat(cluster.statesAreEqual(GROUP)).isTrue();
+    }
+  }
+
+  /** Each flush makes a table, and the tables of many flushes stall writes. */
+  @Test
+  void aLogThatASnapshotKeepsOverItsLimitDoesNotCauseAFlushEverySecond() throws IOException {
+    try (RuntimeCluster cluster = duringASlowSnapshot()) {
+      overwrite(cluster, 2_200);
+      int leader = cluster.awaitLeader(GROUP);
+      RegisterMachine machine = cluster.nodes.get(leader).machines.get(GROUP);
+      int before = machine.flushes;
+
+      cluster.run(6_000);
+
+      assertThat(cluster.status(leader).getWalBytes())
+          .isGreaterThan(RuntimeCluster.LIMITS.maxWalBytes());
+      assertThat(machine.flushes - before).isLessThanOrEqualTo(2);
+    }
+  }
+
+  @Test
+  void aLargeGroupKeepsItsLogForAnAbsentFollowerUpToTheLimit() throws IOException {
+    try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
+      cluster.write("set early 1");
+      int leader = cluster.awaitLeader(GROUP);
+      int follower = cluster.followerOf(leader);
+      cluster.nodes.get(leader).machines.get(GROUP).size = new StateMachine.Size(1, 1L << 30);
+      cluster.kill(follower);
+      overwrite(cluster, 300);
+
+      cluster.start(follower);
+      cluster.awaitEqualStates(GROUP);
+      assertThat(cluster.replica(follower, GROUP).getSnapshotsInstalled()).isZero();
+
+      cluster.kill(follower);
+      overwrite(cluster, 2_200);
+      cluster.run(2_000);
+      assertThat(cluster.status(leader).getWalBytes())
+          .isLessThan(RuntimeCluster.LIMITS.maxWalBytes());
+    }
+  }
+
+  /** Node 3 is receiving a snapshot that takes more than a minute. */
+  private static RuntimeCluster duringASlowSnapshot() throws IOException {
+    RuntimeCluster cluster = new RuntimeCluster(1, 3, 1);
+    cluster.snapshots = new SnapshotExchange.Options(256, 4, 360, 2_000_000_000L);
+    cluster.startAll().write("set early 1");
+    cluster.kill(3);
+    cluster.awaitLeaderOtherThan(3);
+    overwrite(cluster, 300);
+    cluster.start(3);
+    cluster.run(1_000);
+    return cluster;
+  }
+
+  private static void overwrite(RuntimeCluster cluster, int writes) {
+    for (int i = 0; i < writes; i++) {
+      cluster.write("set k" + i % 50 + " " + i + "x".repeat(500));
     }
   }
 
