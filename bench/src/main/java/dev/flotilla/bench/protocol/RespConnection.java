@@ -1,6 +1,6 @@
 package dev.flotilla.bench.protocol;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.BufferedInputStream;
 import java.io.EOFException;
@@ -11,7 +11,7 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A blocking connection to a Redis port on this machine, for ASCII text. */
+/** A blocking connection to a Redis port on this machine. Each character stands for one byte. */
 public final class RespConnection implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 10_000;
 
@@ -56,7 +56,7 @@ public final class RespConnection implements AutoCloseable {
         request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
       }
     }
-    socket.getOutputStream().write(request.toString().getBytes(US_ASCII));
+    socket.getOutputStream().write(request.toString().getBytes(ISO_8859_1));
   }
 
   /** The next reply, as {@link #call} returns it. */
@@ -65,7 +65,7 @@ public final class RespConnection implements AutoCloseable {
     return switch (line.charAt(0)) {
       case '$' -> {
         int length = Integer.parseInt(line.substring(1));
-        yield length < 0 ? "" : new String(in.readNBytes(length), US_ASCII) + line();
+        yield length < 0 ? "" : new String(in.readNBytes(length), ISO_8859_1) + line();
       }
       case '*' -> {
         List<String> items = new ArrayList<>();

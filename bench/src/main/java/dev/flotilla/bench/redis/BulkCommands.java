@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 
 /** Fills and reads a server with large commands in pipelines. */
-final class BulkCommands implements AutoCloseable {
+public final class BulkCommands implements AutoCloseable {
   static final int ELEMENTS = 1_000;
   static final int DEPTH = 4;
 
@@ -19,7 +19,7 @@ final class BulkCommands implements AutoCloseable {
 
   private final RespConnection connection;
 
-  BulkCommands(int port) throws IOException {
+  public BulkCommands(int port) throws IOException {
     connection = new RespConnection(port);
   }
 
@@ -29,7 +29,7 @@ final class BulkCommands implements AutoCloseable {
    * @param head the words that each command begins with
    * @param element makes the words of an element from its number
    */
-  List<String> each(List<String> head, int count, IntFunction<List<String>> element)
+  public List<String> each(List<String> head, int count, IntFunction<List<String>> element)
       throws IOException, InterruptedException {
     List<String> replies = new ArrayList<>();
     List<List<String>> commands = new ArrayList<>();
@@ -48,7 +48,7 @@ final class BulkCommands implements AutoCloseable {
     return replies;
   }
 
-  String call(String... command) throws IOException, InterruptedException {
+  public String call(String... command) throws IOException, InterruptedException {
     return pipeline(List.of(List.of(command))).getFirst();
   }
 

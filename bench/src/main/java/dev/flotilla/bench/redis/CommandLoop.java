@@ -27,7 +27,7 @@ import java.util.function.Function;
  *
  * @param operations makes the next one, for any thread
  */
-record CommandLoop(
+public record CommandLoop(
     List<Integer> ports,
     int connections,
     Protocol<?> protocol,

@@ -22,7 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Starts the servers that speak Redis's protocol. The first address of each takes the load. */
-final class RedisServers {
+public final class RedisServers {
   static final Duration LIMIT = Duration.ofMinutes(2);
 
   private RedisServers() {}
@@ -47,7 +47,7 @@ final class RedisServers {
         if (!pids.isEmpty()) {
           options.addAll(List.of("--replicaof", "127.0.0.1", "" + primary));
         }
-        pids.add(launch(processes, program, port(address), options));
+        pids.add(launch(processes, List.of(), program, port(address), options));
       }
       try (RespConnection connection = new RespConnection(primary)) {
         Await.until(
@@ -62,8 +62,17 @@ final class RedisServers {
     }
   }
 
-  /** One server that syncs its log before it answers. */
-  record Kvrocks(String program) implements Starter {
+  /**
+   * One server that syncs its log before it answers.
+   *
+   * @param wrapper a command that runs the program; may be empty
+   */
+  public record Kvrocks(String program, List<String> wrapper, List<String> options)
+      implements Starter {
+    public Kvrocks(String program) {
+      this(program, List.of(), List.of());
+    }
+
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
       return versionOf(program, "KVROCKS");
@@ -76,8 +85,9 @@ final class RedisServers {
           Loopback.addresses(environment.basePort() + Kind.KVROCKS.portOffset, 1);
       int port = port(addresses.getFirst());
       String sync = "rocksdb.write_options.sync";
-      long pid =
-          launch(processes, program, port, List.of("--" + sync, "yes", "--log-dir", "stdout"));
+      List<String> all = new ArrayList<>(List.of("--" + sync, "yes", "--log-dir", "stdout"));
+      all.addAll(options);
+      long pid = launch(processes, wrapper, program, port, all);
       if (!ask(port, "CONFIG", "GET", sync).endsWith(" yes")) {
         throw new IOException("Kvrocks does not sync its writes");
       }
@@ -148,10 +158,12 @@ final class RedisServers {
     return number.find() ? number.group() : line;
   }
 
-  private static long launch(Processes processes, String program, int port, List<String> options)
+  private static long launch(
+      Processes processes, List<String> wrapper, String program, int port, List<String> options)
       throws IOException, InterruptedException {
     Path data = Files.createDirectory(processes.directory().resolve("data-" + port));
-    List<String> command = new ArrayList<>(List.of(program, "--bind", "127.0.0.1"));
+    List<String> command = new ArrayList<>(wrapper);
+    command.addAll(List.of(program, "--bind", "127.0.0.1"));
     command.addAll(List.of("--port", "" + port, "--dir", data.toString()));
     command.addAll(options);
     Process server = processes.start("server-" + port, command, Map.of());

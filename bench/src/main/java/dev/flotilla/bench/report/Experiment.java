@@ -55,7 +55,9 @@ public enum Experiment {
   MOVE_WRITES("form writes around the addition of a group"),
   IDLE_MOVES("keys that are moved or backed up without load"),
   BACKUP_WRITES("form writes beside a backup"),
-  EXPORTS("keys that are exported or backed up without load");
+  EXPORTS("keys that are exported or backed up without load"),
+  BEYOND_LOADING("keys that are loaded or restored"),
+  BEYOND_MAINTENANCE("requests at a fixed rate");
 
   private final String title;
 

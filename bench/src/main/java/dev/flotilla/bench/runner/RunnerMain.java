@@ -1,5 +1,6 @@
 package dev.flotilla.bench.runner;
 
+import dev.flotilla.bench.beyond.BeyondBenchmark;
 import dev.flotilla.bench.compare.CompareBenchmark;
 import dev.flotilla.bench.growth.GrowthBenchmark;
 import dev.flotilla.bench.large.LargeBenchmark;
@@ -42,6 +43,7 @@ public final class RunnerMain {
         .addSubcommand(
             new ReleaseCommand(workspace.root(), ReleaseCommand.script(workspace.root())))
         .addSubcommand(new LargeBenchmark(workspace))
+        .addSubcommand(new BeyondBenchmark(workspace))
         .addSubcommand(new CompareBenchmark(workspace))
         .addSubcommand(new MovesBenchmark(workspace))
         .addSubcommand(new GrowthBenchmark(workspace))

@@ -26,6 +26,7 @@ final class RunnerMainTest {
       strings = {
         "--only size,COST --render --quick --rounds 3 --memory 4GiB --base-port 1 --against x",
         "large --keys 1000 --value-bytes 1 --replicas 1 --memory 512MiB --hard-cap --base-port 1",
+        "beyond --only compare,maintenance --times 0.5 --rate 100 --duration 2m --loaded x",
         "compare --only etcd --quick --render --rounds 1 --seconds 0.5 --warmup 0 --base-port 1",
         "moves --groups 1 --keys 9 --value-bytes 16 --clients 1 --warmup 1 --seconds 1 --valkey=",
         "scale --groups 1 --share 8 --clients 1 --warmup 1 --seconds 1 --rounds 1 --against x",

@@ -1,0 +1,248 @@
+package dev.flotilla.bench.beyond;
+
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.client.SystemDrivers;
+import dev.flotilla.bench.protocol.RespProtocol;
+import dev.flotilla.bench.redis.BulkCommands;
+import dev.flotilla.bench.redis.CommandLoop;
+import dev.flotilla.bench.redis.RedisServers;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.report.Sample;
+import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.ProcessUsage;
+import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.testbed.BenchWorkspace;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.Turns;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Data of many times a node's memory. The package's description has the loads. */
+@Command(
+    name = "beyond",
+    description = {
+      "Loads ten times a node's memory into a cluster whose memory and page cache are capped. Needs root.",
+      "Compares GET and SET with Kvrocks. Then takes a backup, replaces a node and adds a group under a steady load, and restores the backup.",
+      "Exit code 1 if a request fails, a process ends, or the disk's use does not level off."
+    })
+public final class BeyondBenchmark extends Benchmark {
+  private enum Part {
+    COMPARE,
+    MAINTENANCE
+  }
+
+  @Mixin private Timing timing = new Timing(3, 20, 40);
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "PART",
+      description = "compare, maintenance or both.")
+  private List<Part> parts = List.of(Part.values());
+
+  @Option(names = "--times", description = "The size of the values, as a multiple of --memory.")
+  private double times = 10;
+
+  @Option(names = "--rate", description = "Requests per second of the steady load.")
+  private int rate = 1_000;
+
+  @Option(
+      names = "--duration",
+      paramLabel = "TIME",
+      converter = Converters.PositiveSeconds.class,
+      description = "The least time for which the steady load runs.")
+  private double duration = 1_800;
+
+  @Option(
+      names = "--loaded",
+      paramLabel = "FOLDER",
+      description =
+          "Saves the loaded cluster there, or starts from the one that a run with the same sizes and ports has saved. Must be on the checkout's file system.")
+  private @Nullable Path loaded;
+
+  public BeyondBenchmark(BenchWorkspace workspace) {
+    super(workspace, 23_080);
+    memory = "512MiB";
+  }
+
+  @Override
+  protected Scale plan() {
+    require(times > 0 && times <= 1_000, "--times: above 0, and at most 1,000");
+    require(rate >= 100, "--rate: at least 100");
+    require(against == null, "--against: this benchmark measures one build");
+    return timing.scale();
+  }
+
+  @Override
+  protected Map<String, Starter> programs() {
+    return parts.contains(Part.COMPARE)
+        ? Map.of("Kvrocks", new RedisServers.Kvrocks(kvrocksProgram()))
+        : Map.of();
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, this::runParts);
+  }
+
+  private void runParts(Testbed testbed, Turns turns) throws IOException, InterruptedException {
+    SlotData data = new SlotData((long) (times * memoryBytes()));
+    CappedCluster cluster = load(testbed, turns, data);
+    List<String> violations = new ArrayList<>();
+    if (parts.contains(Part.COMPARE) && !compare(testbed, turns, cluster, data)) {
+      violations.add("requests have failed in the comparison");
+    }
+    if (parts.contains(Part.MAINTENANCE)) {
+      Path scratch = testbed.processes("backups").directory();
+      Path backups = scratch.resolve("backups");
+      try (SteadyLoad load = new SteadyLoad(data, cluster.redisPort(), testbed.log)) {
+        load.start(rate);
+        violations.addAll(
+            new MaintenanceRun(cluster, load, turns, testbed.log, Timing.duration(duration))
+                .run(backups));
+      }
+      cluster.discard();
+      turns.add(
+          Experiment.BEYOND_LOADING,
+          1,
+          Subject.FLOTILLA,
+          "a restore",
+          restore(testbed, backups, scratch, data));
+    }
+    if (!violations.isEmpty()) {
+      throw new IOException(String.join("; ", violations));
+    }
+  }
+
+  private CappedCluster load(Testbed testbed, Turns turns, SlotData data)
+      throws IOException, InterruptedException {
+    CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
+    if (loaded != null && Files.exists(loaded)) {
+      cluster.startFrom(loaded);
+    } else {
+      cluster.startEmpty(true);
+      cluster.awaitReady();
+      testbed.log.print("loading %,d keys", data.keys());
+      turns.add(Experiment.BEYOND_LOADING, 1, Subject.FLOTILLA, "", data.load(cluster.redisPort()));
+      if (loaded != null) {
+        cluster.saveTo(loaded);
+      }
+    }
+    requireKeys(cluster, data);
+    return cluster;
+  }
+
+  private static void requireKeys(CappedCluster cluster, SlotData data)
+      throws IOException, InterruptedException {
+    cluster.awaitReady();
+    try (BulkCommands bulk = new BulkCommands(cluster.redisPort())) {
+      long keys = Long.parseLong(bulk.call("DBSIZE"));
+      if (keys < data.keys()) {
+        throw new IOException("the cluster has only " + keys + " of " + data.keys() + " keys");
+      }
+    }
+  }
+
+  /** Returns whether all requests to Flotilla have succeeded. */
+  private boolean compare(Testbed testbed, Turns turns, CappedCluster cluster, SlotData data)
+      throws IOException, InterruptedException {
+    List<Server> servers = new ArrayList<>();
+    startKvrocks(testbed, turns, data).ifPresent(servers::add);
+    servers.add(new Server(Subject.FLOTILLA, cluster.redisPort(), cluster.pids()));
+    long failures = 0;
+    for (Experiment experiment : List.of(Experiment.SIZE_READS, Experiment.SIZE_WRITES)) {
+      List<Turns.Entrant> entrants = new ArrayList<>();
+      for (Server server : servers) {
+        CommandLoop loop =
+            new CommandLoop(
+                List.of(server.port()),
+                Scale.CLIENTS,
+                new RespProtocol(1, false),
+                experiment == Experiment.SIZE_READS ? data::get : data::set,
+                testbed.log);
+        if (server.subject() == Subject.FLOTILLA) {
+          failures += loop.run(0, timing.warmup).failures();
+        }
+        entrants.add(
+            new Turns.Entrant(
+                server.subject(), "", server.pids(), seconds -> loop.run(1, seconds)));
+      }
+      failures +=
+          turns.measure(experiment, timing.wholeSeconds(), entrants).stream()
+              .filter(sample -> sample.subject() == Subject.FLOTILLA)
+              .mapToLong(Sample::failures)
+              .sum();
+    }
+    testbed.keepOnly(Set.of());
+    cluster.checkAlive();
+    return failures == 0;
+  }
+
+  private record Server(Subject subject, int port, List<Long> pids) {}
+
+  /**
+   * Kvrocks's default cache and memtables would exceed the cap, so they get shares of it. It has no
+   * replicas, so it need not archive its log.
+   */
+  private Optional<Server> startKvrocks(Testbed testbed, Turns turns, SlotData data)
+      throws IOException, InterruptedException {
+    Starter starter =
+        new RedisServers.Kvrocks(
+            kvrocksProgram(),
+            testbed.limits.limitMemory(memoryBytes(), List.of()),
+            List.of(
+                "--rocksdb.wal_ttl_seconds",
+                "0",
+                "--rocksdb.wal_size_limit_mb",
+                "0",
+                "--rocksdb.block_cache_size",
+                "" + memoryMib() / 4,
+                "--rocksdb.write_buffer_size",
+                "" + Math.min(64, memoryMib() / 16)));
+    try {
+      starter.version(testbed.environment);
+    } catch (IOException _) {
+      return Optional.empty(); // The run began with a warning that Kvrocks is not installed.
+    }
+    Deployment kvrocks = testbed.start(Testbed.Kind.KVROCKS, starter);
+    int port = SystemDrivers.address(kvrocks.address()).getPort();
+    turns.add(Experiment.BEYOND_LOADING, 1, Subject.KVROCKS, "", data.load(port));
+    ProcessUsage.awaitQuiet(() -> ProcessUsage.of(kvrocks.pids()), Duration.ofMinutes(5));
+    return Optional.of(new Server(Subject.KVROCKS, port, kvrocks.pids()));
+  }
+
+  private Reading restore(Testbed testbed, Path backups, Path scratch, SlotData data)
+      throws IOException, InterruptedException {
+    CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
+    cluster.startEmpty(false);
+    long startNanos = System.nanoTime();
+    cluster.command("restore", backups.toString(), "--open", "--work-dir=" + scratch);
+    requireKeys(cluster, data);
+    return Reading.of(data.keys(), startNanos, 0);
+  }
+
+  private static String kvrocksProgram() {
+    return System.getenv().getOrDefault("KVROCKS", "kvrocks");
+  }
+
+  private long memoryBytes() {
+    return (long) memoryMib() << 20;
+  }
+}
