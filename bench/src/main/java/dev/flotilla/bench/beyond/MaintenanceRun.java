@@ -58,8 +58,10 @@ final class MaintenanceRun {
     phase("a backup", () -> cluster.command("backup", "create", backups.toString()));
     phase("a node is replaced", cluster::replaceNode);
     phase("a group is added", () -> cluster.command("groups", "add", "g4"));
-    Duration left = length.minusNanos(System.nanoTime() - startNanos);
-    phase("after", () -> Thread.sleep(Collections.max(List.of(left, leadIn))));
+    // The disk's trend is judged by the last quarter of the run, which must follow the maintenance.
+Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+Duration left = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
+phase("after", () -> Thread.sleep(left));
     load.close();
     cluster.command("verify");
     List<String> violations = new ArrayList<>();
