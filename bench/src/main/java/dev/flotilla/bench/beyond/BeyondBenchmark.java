@@ -113,11 +113,11 @@ public final class BeyondBenchmark extends Benchmark {
       Path scratch = testbed.processes("backups").directory();
       Path backups = scratch.resolve("backups");
       try (SteadyLoad warmUp = new SteadyLoad(data, cluster.redisPort(), testbed.log)) {
-warmUp.start(rate);
-Thread.sleep(Timing.duration(timing.warmup));
-testbed.log.print("warmed up, with %d failures", warmUp.failures());
-}
-try (SteadyLoad load = new SteadyLoad(data, cluster.redisPort(), testbed.log)) {
+        warmUp.start(rate);
+        Thread.sleep(Timing.duration(timing.warmup));
+        testbed.log.print("warmed up, with %d failures", warmUp.failures());
+      }
+      try (SteadyLoad load = new SteadyLoad(data, cluster.redisPort(), testbed.log)) {
         load.start(rate);
         violations.addAll(
             new MaintenanceRun(cluster, load, turns, testbed.log, Timing.duration(duration))

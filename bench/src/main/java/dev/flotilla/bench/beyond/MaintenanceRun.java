@@ -59,9 +59,9 @@ final class MaintenanceRun {
     phase("a node is replaced", cluster::replaceNode);
     phase("a group is added", () -> cluster.command("groups", "add", "g4"));
     // The disk's trend is judged by the last quarter of the run, which must follow the maintenance.
-Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-Duration left = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
-phase("after", () -> Thread.sleep(left));
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    Duration left = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
+    phase("after", () -> Thread.sleep(left));
     load.close();
     cluster.command("verify");
     List<String> violations = new ArrayList<>();

@@ -12,6 +12,7 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TableProperties;
 
 /**
  * Gives back the disk space of one database's deleted and replaced records. RocksDB compacts only
@@ -58,17 +59,18 @@ final class RocksDbReclaimer implements AutoCloseable {
   private volatile long diskBytes;
   private volatile KvEngine.Traffic traffic = KvEngine.Traffic.NONE;
 
-  RocksDbReclaimer(RocksDB db, Path folder) {
+  RocksDbReclaimer(RocksDB db, Path folder) throws RocksDBException {
     this.db = db;
     this.folder = folder;
     // What was freed before the start is unknown. Assume that each marker hides a large record.
     long markers = 0;
     long recordBytes = 0;
-    List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
-    for (LiveFileMetaData table : tables) {
-      markers += table.numDeletions();
-      recordBytes = Math.max(recordBytes, table.size() / Math.max(1, table.numEntries()));
+    // The counts in LiveFileMetaData are zero for all but the first few tables after an opening.
+    for (TableProperties table : db.getPropertiesOfAllTables().values()) {
+      markers += table.getNumDeletions();
+      recordBytes = Math.max(recordBytes, table.getDataSize() / Math.max(1, table.getNumEntries()));
     }
+    List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
     freedBytes.set(Math.min(diskBytes, markers * recordBytes));
     recentBytes.set(aboveLastLevel(tables));

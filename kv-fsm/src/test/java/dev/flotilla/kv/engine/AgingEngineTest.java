@@ -180,6 +180,23 @@ final class AgingEngineTest {
     assertThat(diskBytes()).isLessThan(MEGABYTE);
   }
 
+  /** RocksDB counts the records of only twenty tables when it opens a database. */
+  @Test
+  void aFewDeletesBeforeARestartCauseNoRewriteOfManyTables() {
+    for (int table = 0; table < 79; table++) {
+      put("a", 100 * table, 100 * table + 100, 1_000);
+      engine.flush();
+    }
+    delete("a", 0, 50, 1_000);
+    engine.flush();
+    engine.close();
+    open();
+
+    resources.reclaimSpace();
+
+    assertThat(engine.usage().traffic().writtenBytes()).isLessThan(4L * MEGABYTE);
+  }
+
   @Test
   void aLittleSpaceIsGivenBackOnlyOnRequest() throws IOException {
     put("large", 0, 12, MEGABYTE);
