@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.data;
 
+import java.util.List;
 import com.google.protobuf.ByteString;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -23,7 +24,7 @@ final class CopyWarnings {
   private final HttpApi balancer;
 
   CopyWarnings(HttpApi balancer) {
-    this.balancer = balancer.within(TIMEOUT);
+    this.balancer = balancer;
   }
 
   Optional<String> etcdKeys() {
@@ -47,7 +48,14 @@ final class CopyWarnings {
         : Optional.empty();
   }
 
-  /** Wraps a target, so that it reports the evicting quotas under which it has written keys. */
+  /** Names the evicting quotas on parts of a Redis database, which INFO does not show. */
+List<String> quotasWithinDatabases() {
+ return evictingQuotas().keySet().stream().filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+")).map(CopyWarnings::evictionWarning).toList();
+}
+
+private static String evictionWarning(ByteString prefix) { return "warning: the quota of %s evicts, so it may not keep all of its keys.".formatted(OneLine.ofBytes(prefix.toByteArray())); }
+
+/** Wraps a target, so that it reports the evicting quotas under which it has written keys. */
   KeyTarget watchingQuotas(KeyTarget target, CopyReport report) {
     Map<ByteString, JsonNode> quotas = evictingQuotas();
     return quotas.isEmpty() ? target : new QuotaWatch(target, quotas, report);
@@ -55,7 +63,7 @@ final class CopyWarnings {
 
   private Map<ByteString, JsonNode> evictingQuotas() {
     Map<ByteString, JsonNode> quotas = new LinkedHashMap<>();
-    for (JsonNode quota : get("/api/quotas").path("quotas")) {
+    for (JsonNode quota : get(balancer, "/api/quotas").path("quotas")) {
       if (quota.path("evicts").asBoolean(false)) {
         quotas.put(ByteString.copyFromUtf8(quota.path("prefix").asString("")), quota);
       }
@@ -64,11 +72,11 @@ final class CopyWarnings {
   }
 
   private boolean hasKeys(String path) {
-    return !get(path).path("keys").isEmpty();
+    return !get(balancer.within(TIMEOUT), path).path("keys").isEmpty();
   }
 
   /** The user may lack the right to ask, which must not fail the copy. */
-  private JsonNode get(String path) {
+  private static JsonNode get(HttpApi balancer, String path) {
     try {
       return balancer.get(path);
     } catch (CommandFailure e) {
@@ -117,14 +125,14 @@ final class CopyWarnings {
         JsonNode now = after.getOrDefault(prefix, old);
         String quota = "the quota of " + OneLine.ofBytes(prefix.toByteArray());
         if (now.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
-            || Math.max(bytes, now.path("usedBytes").asLong(0))
+            || Math.max(report.kept() == 0 ? bytes : 0, now.path("usedBytes").asLong(0))
                 > now.path("limitBytes").asLong(0)) {
           report.fail(
               "not all keys stay: "
                   + quota
                   + " is full, and evicts. Raise or remove it, and import again.");
         } else {
-          report.note("warning: " + quota + " evicts, so it may not keep all of these keys.");
+          report.note(evictionWarning(prefix));
         }
       });
     }

@@ -20,7 +20,10 @@ public interface ChangeFeed extends AutoCloseable {
     return false;
   }
 
-  /** Drops the changes so far, which a full comparison is about to find anyway. */
+  /** Stops reporting losses that are only suspected, once a full comparison decides anyway. */
+default void ignoreStatistics() {}
+
+/** Drops the changes so far, which a full comparison is about to find anyway. */
   default void skipToNow() throws InterruptedException {
     take(true);
   }

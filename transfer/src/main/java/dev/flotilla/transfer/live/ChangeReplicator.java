@@ -1,5 +1,6 @@
 package dev.flotilla.transfer.live;
 
+import java.util.OptionalLong;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.transfer.resp.RespKey;
@@ -35,11 +36,20 @@ final class ChangeReplicator implements AutoCloseable {
   private final BiConsumer<DatabaseKey, String> omitted;
   private final Set<DatabaseKey> streamsWithGroups = new LinkedHashSet<>();
   private final Set<Integer> usedDatabases = new HashSet<>();
-  private long streamBytes;
+  private List<Integer> sourceDatabases = List.of();
+
+/** Keys that differed after a change in the target, which the source's next changes may explain. */
+private final Set<DatabaseKey> suspects = new LinkedHashSet<>();
+
+/** The number of the target's own keys, once a comparison without any loss has counted them. */
+private OptionalLong ownKeys = OptionalLong.empty();
+
+private boolean hasEverLostChanges;
+private long streamBytes;
   private long maxBytes;
   private Findings found;
   private State state = State.UNVERIFIED;
-  private @Nullable String obstacle;
+  private @Nullable String whyUnverifiable;
   private boolean hasLostChanges;
   private int failedVerifications;
   private long changes;
@@ -86,24 +96,24 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /** Returns why this shard cannot be verified while the application writes, as a clause. */
-  Optional<String> obstacle() {
-    return Optional.ofNullable(obstacle).or(feed::blindSpot);
+  Optional<String> whyUnverifiable() {
+    return Optional.ofNullable(whyUnverifiable).or(feed::blindSpot);
   }
 
   void forgoVerification(String why) {
-    obstacle = why;
+    whyUnverifiable = why; feed.ignoreStatistics();
     targetChanges.close();
   }
 
   boolean isVerified() {
     return state == State.VERIFIED
-        && obstacle().isEmpty()
+        && whyUnverifiable().isEmpty()
         && found.omittedKeys() == found.omissions.size();
   }
 
   /** Lost changes are looked for even without verification, which shortens the last comparison. */
   boolean needsComparison() {
-    return hasLostChanges || (state != State.VERIFIED && obstacle().isEmpty());
+    return hasLostChanges || (state != State.VERIFIED && whyUnverifiable().isEmpty());
   }
 
   /** Takes the changes from both feeds. Returns whether a client has written to the source. */
@@ -115,7 +125,7 @@ final class ChangeReplicator implements AutoCloseable {
           }
           return feed.take(upToNow);
         });
-    batch.keys.forEach(dirty::add);
+    batch.keys.forEach(dirty::add); reportSuspects(batch);
     changes += batch.keys.size();
     if (batch.loss != null) {
       lose(batch.loss);
@@ -133,24 +143,36 @@ final class ChangeReplicator implements AutoCloseable {
     return batch.hasWrites;
   }
 
-  private void lose(String cause) {
+  private void reportSuspects(ChangeBatch sourceChanges) {
+ suspects.removeAll(sourceChanges.keys.keySet());
+ if (!suspects.isEmpty() && sourceChanges.loss == null) {
+  if (found.repaired == 0) { host.problem("warning: %s was changed or evicted in %s, and is copied again. Let no program write there yet.".formatted(MigrationReport.describe(suspects.iterator().next()), copy.target.name())); }
+  found.repaired += suspects.size();
+ }
+ suspects.clear();
+}
+
+/** Returns whether some of so many keys that only the target has are deletions that were missed. */
+boolean hasMissedDeletions(long extraKeys) { return hasEverLostChanges && extraKeys > ownKeys.orElse(Long.MAX_VALUE); }
+
+private void lose(String cause) {
     if (!hasLostChanges) {
       host.problem(cause + ", so all keys are compared.");
     }
-    hasLostChanges = true;
+    hasLostChanges = true; hasEverLostChanges = true;
     state = State.UNVERIFIED;
   }
 
   void repair(boolean includesDeferred) throws InterruptedException {
     dirty.repair(
         found,
-        obstacle().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
+        whyUnverifiable().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
         includesDeferred);
   }
 
   /** Compares all keys while the application writes. A loss of changes ends the attempt. */
   void compareAll(KeyspacePass.Observer between) throws InterruptedException {
-    if (obstacle().isEmpty() && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
+    if (whyUnverifiable().isEmpty() && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
       forgoVerification(
           copy.target.name()
               + " refuses CLIENT TRACKING, which would show other programs' writes to it");
@@ -159,29 +181,31 @@ final class ChangeReplicator implements AutoCloseable {
     found = new Findings(omitted);
     state = State.VERIFYING;
     hasLostChanges = false;
-    copy.onRead(this::remember);
+    streamsWithGroups.clear(); streamBytes = 0; suspects.clear();
+sourceDatabases = copy.retrying(() -> copy.source.databases(copy.source.state()));
+copy.onRead(this::remember);
     copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.doubts::add);
     KeyspacePass pass = new KeyspacePass(copy, found, prunes);
-    boolean isComplete = pass.compareAll(copy.beginNaming(), new Verification(between));
+    boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(between));
     pass.inspect();
     if (isComplete && state == State.VERIFYING && found.doubts.isEmpty()) {
       state = State.VERIFIED;
       failedVerifications = 0;
+if (!hasEverLostChanges) { ownKeys = OptionalLong.of(found.extraKeys()); }
       return;
     }
     state = State.UNVERIFIED;
-    if (obstacle().isEmpty() && !found.doubts.isEmpty() && !hasLostChanges) {
+    if (whyUnverifiable().isEmpty() && !found.doubts.isEmpty() && !hasLostChanges) {
       found.doubts.forEach(doubt -> host.problem("warning: " + doubt));
-      forgoVerification("the source was not seen whole");
-    } else if (obstacle().isEmpty() && ++failedVerifications == MAX_FAILED_VERIFICATIONS) {
+      forgoVerification("the comparison may have missed keys of the source");
+    } else if (whyUnverifiable().isEmpty() && ++failedVerifications == MAX_FAILED_VERIFICATIONS) {
       forgoVerification("changes were missed during each comparison");
     }
   }
 
   private void remember(int database, RespKey read) {
     usedDatabases.add(database);
-    if (feed.reportsConsumerGroups()
-        || obstacle != null
+    if (whyUnverifiable != null
         || (!read.hasGroups() && streamsWithGroups.isEmpty())) {
       return;
     }
@@ -199,8 +223,7 @@ final class ChangeReplicator implements AutoCloseable {
     streamsWithGroups.forEach(key -> dirty.add(key, true));
   }
 
-  boolean hasStreamsWithGroups() {
-    return !streamsWithGroups.isEmpty();
+  boolean hasUnreportedConsumers() { return !feed.reportsConsumerGroups() && !streamsWithGroups.isEmpty();
   }
 
   /** Looks again at the differences that were found while the application wrote. */
@@ -226,7 +249,7 @@ final class ChangeReplicator implements AutoCloseable {
   /** The source has reported no deletion of these keys, so only pruning may delete them. */
   private void recheck(int database, List<ByteString> names) throws InterruptedException {
     KeyspacePass pass = new KeyspacePass(copy, found, prunes);
-    boolean sourceHasDatabase = usedDatabases.contains(database);
+    boolean sourceHasDatabase = sourceDatabases.contains(database);
     copy.inBatches(
         names,
         batch -> {
@@ -236,10 +259,11 @@ final class ChangeReplicator implements AutoCloseable {
           pass.handleExtras(database, absent);
           Set<ByteString> extras = Set.copyOf(absent);
           for (ByteString name : differing) {
-            if (!extras.contains(name)) {
-              dirty.add(new DatabaseKey(database, name), false);
-              found.repaired++;
-            }
+            DatabaseKey key = new DatabaseKey(database, name);
+if (!extras.contains(name)) {
+ if (!dirty.contains(key)) { suspects.add(key); }
+ dirty.add(key, false);
+}
           }
           return true;
         });
@@ -265,7 +289,7 @@ final class ChangeReplicator implements AutoCloseable {
       if (dirty.size() > Findings.MAX_REMEMBERED) {
         repair(false);
       }
-      return between.advanced(keys) && (state == State.VERIFYING || obstacle().isPresent());
+      return between.advanced(keys) && (state == State.VERIFYING || whyUnverifiable().isPresent());
     }
 
     @Override

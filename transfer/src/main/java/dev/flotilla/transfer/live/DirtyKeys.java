@@ -40,8 +40,8 @@ final class DirtyKeys {
   private final LongSupplier nanoTime;
   private final Map<DatabaseKey, Dirty> keys = new LinkedHashMap<>();
   private final Map<DatabaseKey, Backoff> backoffs = new HashMap<>();
-  private long repairs;
-  private long updates;
+  private long checkedKeys;
+  private long rewrittenKeys;
 
   DirtyKeys(ShardCopy copy, LongSupplier nanoTime) {
     this.copy = copy;
@@ -60,7 +60,9 @@ final class DirtyKeys {
     return keys.isEmpty();
   }
 
-  int size() {
+  boolean contains(DatabaseKey key) { return keys.containsKey(key); }
+
+int size() {
     return keys.size();
   }
 
@@ -68,14 +70,14 @@ final class DirtyKeys {
     keys.clear();
   }
 
-  /** Counts the keys that have been looked at. */
-  long repairs() {
-    return repairs;
+  /** Counts the keys that {@link #repair} has read. */
+  long checkedKeys() {
+    return checkedKeys;
   }
 
   /** Counts the repairs of large keys and of streams with groups that had something to write. */
-  long updates() {
-    return updates;
+  long rewrittenKeys() {
+    return rewrittenKeys;
   }
 
   /** Estimates the time for the large keys that have changed lately. */
@@ -161,7 +163,7 @@ final class DirtyKeys {
         }
       }
     }
-    repairs += names.size();
+    checkedKeys += names.size();
   }
 
   /** Returns false if the copy was found to differ afterwards. */
@@ -173,7 +175,7 @@ final class DirtyKeys {
         dirty.attempts() == MAX_ATTEMPTS - 1
             ? DeltaSync.Result.FAILED
             : copy.writeDelta(key, dirty.keepsOldEntries() && dirty.attempts() == 0);
-    updates += result == DeltaSync.Result.WAS_EQUAL ? 0 : 1;
+    rewrittenKeys += result == DeltaSync.Result.WAS_EQUAL ? 0 : 1;
     boolean isEqual = result != DeltaSync.Result.DIFFERS;
     if (result == DeltaSync.Result.FAILED) {
       problems.putAll(copy.write(key.database(), List.of(key.name())));

@@ -58,7 +58,9 @@ final class Findings {
     return omissions.size() + furtherOmissions;
   }
 
-  long extraKeys() {
+  boolean remembersAllExtras() { return furtherExtras == 0; }
+
+long extraKeys() {
     return extras.size() + furtherExtras;
   }
 

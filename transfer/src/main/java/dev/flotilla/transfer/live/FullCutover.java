@@ -31,12 +31,12 @@ final class FullCutover {
   CutoverOutcome run() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       shard.copy.retrying(() -> {
-        shard.feed().skipToNow();
+        shard.feed().ignoreStatistics(); shard.feed().skipToNow();
         return shard;
       });
     }
     long repaired = 0;
-    long deleted = 0;
+    long deleted = shards.stream().mapToLong(ChangeReplicator::deletedKeys).sum();
     for (int round = 1; ; round++) {
       compareAll();
       repaired += sum(shard -> shard.repaired);
@@ -88,7 +88,7 @@ final class FullCutover {
       found.add(new Findings(omitted));
       passes.add(new KeyspacePass(copy, found.getLast(), prunes));
       copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.getLast().doubts::add);
-      before.add(copy.beginNaming());
+      before.add(copy.beginScan());
       passes
           .getLast()
           .compareAll(

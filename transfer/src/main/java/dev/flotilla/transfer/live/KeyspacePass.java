@@ -38,7 +38,7 @@ final class KeyspacePass {
   }
 
   void copyAll(Observer observer) throws InterruptedException {
-    SourceState before = copy.beginNaming();
+    SourceState before = copy.beginScan();
     for (int database : copy.retrying(() -> copy.source.databases(before))) {
       copy.scan(
           copy.source.server,
@@ -53,7 +53,7 @@ final class KeyspacePass {
   /**
    * Compares all keys of both sides. Returns false if the observer has stopped it.
    *
-   * @param before from {@link ShardCopy#beginNaming}
+   * @param before from {@link ShardCopy#beginScan}
    */
   boolean compareAll(SourceState before, Observer observer) throws InterruptedException {
     List<Integer> used = copy.retrying(() -> copy.source.databases(before));

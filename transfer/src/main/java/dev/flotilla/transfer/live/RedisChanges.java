@@ -30,7 +30,7 @@ public final class RedisChanges implements ChangeFeed {
    */
   private static final Pattern UNREPORTED =
       Pattern.compile(
-          "(?i)flush(db|all)|swapdb|sflush|trimslots|debug|replicaof|slaveof|failover|pfdebug"
+          "(?i)flush(db|all)|swapdb|sflush|trimslots|debug|replicaof|slaveof|failover|pfdebug|vadd"
               + "|config\\|(set|resetstat)|cluster\\|(reset|flushslot|setslot|failover|replicate)"
               + "|(?!_?ft\\.|search\\.).*\\..*");
 
@@ -39,13 +39,18 @@ public final class RedisChanges implements ChangeFeed {
   private final boolean isSaidToNotify;
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
+private boolean readsStatistics = true;
+
+// Writes without any notification refute the operator's word on the setting.
+private boolean hasCountedWrites;
+private volatile boolean hasHeardOfWrites;
   private Evidence evidence = new Evidence(null, new CommandCounters(Map.of()), false, 0);
 
   /**
    * @param flags the value of notify-keyspace-events; null if the server does not tell
    */
   private record Evidence(
-      @Nullable String flags, CommandCounters counters, boolean isReplica, long evictedKeys) {}
+      @Nullable String flags, CommandCounters counters, boolean isReplica, long writes) {}
 
   /**
    * @param isSaidToNotify whether the operator vouches for a setting that the source hides
@@ -83,7 +88,7 @@ public final class RedisChanges implements ChangeFeed {
         asksSetting ? source.setting(SETTING) : null,
         counters,
         state.isReplica(),
-        state.number("evicted_keys").orElse(0));
+        state.number("rdb_changes_since_last_save").orElse(0));
   }
 
   @Override
@@ -95,7 +100,7 @@ public final class RedisChanges implements ChangeFeed {
               + SETTING
               + ". If that setting has the letters EA, say so with --redis-notifies");
     }
-    if (flags != null && !areReported(flags)) {
+    if (flags == null ? hasCountedWrites && !hasHeardOfWrites : !areReported(flags) || !flags.contains("A")) {
       return Optional.of("the source's " + SETTING + " lacks the letters EA");
     }
     if (evidence.isReplica()) {
@@ -112,7 +117,7 @@ public final class RedisChanges implements ChangeFeed {
     ChangeSubscription open = Objects.requireNonNull(subscription);
     String loss;
     if (open.catchUp()) {
-      loss = blindSpot().isEmpty() ? unreportedChange() : null;
+      loss = readsStatistics && blindSpot().isEmpty() ? unreportedChange() : null;
     } else {
       open.close();
       subscribe(maxBytes);
@@ -123,16 +128,16 @@ public final class RedisChanges implements ChangeFeed {
     return batch;
   }
 
-  private @Nullable String unreportedChange() {
+  @Override public void ignoreStatistics() { readsStatistics = false; }
+
+private @Nullable String unreportedChange() {
     Evidence before = evidence;
     evidence = inspect(before.flags() != null);
-    String flags = Objects.requireNonNullElse(before.flags(), "A");
+    hasCountedWrites |= evidence.writes() > before.writes();
     if (!Objects.equals(before.flags(), evidence.flags()) || evidence.isReplica()) {
       return "The source's settings have changed";
     }
-    if (evidence.evictedKeys() != before.evictedKeys() && !flags.matches(".*[Ae].*")) {
-      return "The source has evicted keys";
-    }
+    
     return evidence
         .counters()
         .ranSince(before.counters(), UNREPORTED)
@@ -151,7 +156,8 @@ public final class RedisChanges implements ChangeFeed {
     ByteString key = isByKey ? channel.substring(start.end()) : text;
     String event = (isByKey ? text : channel.substring(start.end())).toStringUtf8();
     int database = Integer.parseInt(start.group(2));
-    if (scope.has(database, key) && !event.equals("keymiss")) {
+    if (!hasHeardOfWrites && !event.matches("expired|evicted|keymiss")) { hasHeardOfWrites = true; }
+if (scope.has(database, key) && !event.equals("keymiss")) {
       batch.add(
           new DatabaseKey(database, key),
           event.endsWith("expired"),

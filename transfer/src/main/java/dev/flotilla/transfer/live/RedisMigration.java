@@ -32,7 +32,7 @@ public final class RedisMigration implements AutoCloseable {
   private final MigrationReport report;
   private final List<ChangeReplicator> shards = new ArrayList<>();
   private final List<CopiedLibraries> libraries = new ArrayList<>();
-  private final Set<String> namedObstacles = new HashSet<>();
+  private final Set<String> announcedReasons = new HashSet<>();
   private final ReplicationLoop loop;
 
   /** True if the source came back with fewer keys before all had been copied once. */
@@ -61,7 +61,7 @@ public final class RedisMigration implements AutoCloseable {
       }
     }
     if (!settings.once()) {
-      nameObstacle();
+      announceFullComparison();
       report.warnOfDatabases(databasesLeftOut());
       missingFeatures(first().scope.isWhole())
           .forEach(missing -> host.problem("warning: cannot copy " + missing));
@@ -71,17 +71,17 @@ public final class RedisMigration implements AutoCloseable {
       loop.follow(
           host.catchStop(),
           () -> {
-            nameObstacle();
+            announceFullComparison();
             report.warnOfExtras(
                 shards.stream().mapToLong(shard -> shard.found().extraKeys()).sum(),
                 first().target,
                 settings.prunes());
           });
     }
-    CutoverOutcome end = cutOver();
+    CutoverOutcome end = cutOver(hadKeys);
     report.document().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
     Map<Integer, Long> leftOut = databasesLeftOut();
-    report.conclude(end, obstacles(end), first().target, hadKeys, settings.prunes());
+    report.conclude(end, obstacles(end, !leftOut.isEmpty()), first().target, hadKeys, settings.prunes());
     report.warnOfDatabases(leftOut);
     report.document().put("databasesLeftOut", leftOut.keySet());
     return report;
@@ -95,9 +95,9 @@ public final class RedisMigration implements AutoCloseable {
     return first().retrying(first().source::databasesLeftOut);
   }
 
-  private void nameObstacle() {
-    loop.obstacle()
-        .filter(namedObstacles::add)
+  private void announceFullComparison() {
+    loop.whyUnverifiable()
+        .filter(announcedReasons::add)
         .ifPresent(why ->
             host.problem(
                 "note: all keys will be compared after the writers stop, because " + why + "."));
@@ -144,12 +144,12 @@ public final class RedisMigration implements AutoCloseable {
     return copied;
   }
 
-  private CutoverOutcome cutOver() throws InterruptedException {
+  private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
     if (!settings.once()) {
       for (ChangeReplicator shard : shards) {
         shard.collect(true);
       }
-      if (shards.stream().allMatch(ChangeReplicator::isVerified)) {
+      if (shards.stream().allMatch(shard -> shard.isVerified() && (hadKeys || shard.found().remembersAllExtras()))) {
         host.line("Comparing the latest changes.");
         Optional<CutoverOutcome> end = new ShortCutover(shards, host).run();
         if (end.isPresent()) {
@@ -188,7 +188,7 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   /** Returns why the result is not Equal, apart from single keys and writers. */
-  private List<String> obstacles(CutoverOutcome end) throws InterruptedException {
+  private List<String> obstacles(CutoverOutcome end, boolean leavesDatabases) throws InterruptedException {
     List<String> obstacles =
         new ArrayList<>(
             end.shards().stream().flatMap(shard -> shard.doubts.stream()).distinct().toList());
@@ -204,10 +204,11 @@ public final class RedisMigration implements AutoCloseable {
         host.problem("warning: " + restart + ". The copy has the values that it has now.");
       }
     }
-    // Functions and indexes serve a whole server. Where keys stay, they may be another program's.
-    long sourceKeys = end.states().stream().mapToLong(SourceState::keys).sum();
-    boolean leavesKeys =
-        !first().scope.isWhole() && (sourceKeys > end.keys() || !first().target.isOurs());
+    if (!settings.prunes() && IntStream.range(0, shards.size()).anyMatch(i -> shards.get(i).hasMissedDeletions(end.shards().get(i).extraKeys()))) {
+ obstacles.add("Keys were deleted at the source without a notification, and their copies remain.");
+}
+// Functions and indexes serve a whole server. Where keys stay, they may be another program's.
+    boolean leavesKeys = !first().scope.isWhole() && (leavesDatabases || !first().target.isOurs() || shards.stream().anyMatch(shard -> shard.copy.hasSeenOtherPrefix()));
     for (String missing : missingFeatures(!leavesKeys)) {
       if (leavesKeys) {
         host.problem("warning: not copied: " + missing);

@@ -54,14 +54,13 @@ final class ReplicationLoop {
     boolean hasPrompted = false;
     for (int slowRounds = 0; !isStopped.getAsBoolean(); ) {
       if (shards.stream().anyMatch(ChangeReplicator::needsComparison)) {
-        hasPrompted &= obstacle().isPresent();
+        hasPrompted &= whyUnverifiable().isPresent();
         compare(isStopped);
       }
       replicate();
       boolean isReady =
-          obstacle().isPresent() || shards.stream().noneMatch(ChangeReplicator::needsComparison);
-      if (!hasPrompted
-          && isReady
+          whyUnverifiable().isPresent() || shards.stream().noneMatch(ChangeReplicator::needsComparison);
+      if (!hasPrompted && !isStopped.getAsBoolean() && isReady
           && (roundNanos < CAUGHT_UP.toNanos() || ++slowRounds >= MAX_ROUNDS_TO_CATCH_UP)) {
         beforePrompt.run();
         prompt();
@@ -80,12 +79,12 @@ final class ReplicationLoop {
   }
 
   /** Returns why all keys must be compared after the stop. */
-  Optional<String> obstacle() {
-    return shards.stream().flatMap(shard -> shard.obstacle().stream()).findFirst();
+  Optional<String> whyUnverifiable() {
+    return shards.stream().flatMap(shard -> shard.whyUnverifiable().stream()).findFirst();
   }
 
   private void compare(BooleanSupplier isStopped) throws InterruptedException {
-    if (obstacle().isEmpty()) {
+    if (whyUnverifiable().isEmpty()) {
       host.prompt("Verifying all keys. Let the writers run.");
     }
     List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
@@ -95,7 +94,7 @@ final class ReplicationLoop {
         progress.advance(keys);
         replicateIfDue();
         // After an early stop, finishing this pass is still the shortest way, if it can count.
-        return !isStopped.getAsBoolean() || obstacle().isEmpty();
+        return !isStopped.getAsBoolean() || whyUnverifiable().isEmpty();
       });
     }
   }

@@ -57,11 +57,12 @@ public final class ShardCopy implements AutoCloseable {
   private BiConsumer<Integer, RespKey> readKeys = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
   private long outages;
+private boolean hasSeenOtherPrefix;
 
   /** The source that has named the keys at hand, by a scan or by notifications. */
-  private SourceState naming;
+  private SourceState atScanStart;
 
-  /** True if the source has restarted or failed over since {@link #naming}. */
+  /** True if the source has restarted or failed over since {@link #atScanStart}. */
   private boolean isReplaced;
 
   public ShardCopy(RedisSource source, SourceState first, CopyTarget target, MigrationHost host) {
@@ -69,7 +70,7 @@ public final class ShardCopy implements AutoCloseable {
     this.target = target;
     this.scope = source.scope;
     this.first = first;
-    this.naming = first;
+    this.atScanStart = first;
     this.host = host;
   }
 
@@ -106,13 +107,16 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /** Marks the start of a scan: a key that this incarnation of the source lacks was deleted. */
-  SourceState beginNaming() throws InterruptedException {
-    naming = state();
+  SourceState beginScan() throws InterruptedException {
+    atScanStart = state();
     isReplaced = false;
-    return naming;
+    return atScanStart;
   }
 
-  boolean isReplaced() {
+  /** Returns whether a scan of an import's source has shown a key without the scope's prefix. */
+boolean hasSeenOtherPrefix() { return hasSeenOtherPrefix; }
+
+boolean isReplaced() {
     return isReplaced;
   }
 
@@ -135,7 +139,7 @@ public final class ShardCopy implements AutoCloseable {
             .collect(Collectors.toMap(RespKey::name, _ -> target.lacksDatabase(), (one, _) -> one));
       }
       // A key that one source has named and the next one lacks was lost, not deleted.
-      if (read.stream().anyMatch(RespKey::isAbsent) && !source.state().continues(naming)) {
+      if (read.stream().anyMatch(RespKey::isAbsent) && !source.state().continues(atScanStart)) {
         isReplaced = true;
         read.removeIf(RespKey::isAbsent);
       }
@@ -219,11 +223,13 @@ public final class ShardCopy implements AutoCloseable {
     long seen = 0;
     String cursor = "0";
     do {
-      // Redis returns a few more keys than it is asked for, and they should still be one batch.
-      Object[] scan = {"SCAN", cursor, "MATCH", scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20};
+      boolean listsAll = target.isOurs() && server.equals(source.server) && !hasSeenOtherPrefix;
+// Redis returns a few more keys than it is asked for, and they should still be one batch.
+      Object[] scan = {"SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20};
       Reply page = retrying(() -> server.in(database).call(scan));
       List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
       seen += all.size();
+hasSeenOtherPrefix |= listsAll && !all.stream().allMatch(scope::hasName);
       if (!inBatches(all.stream().filter(scope::hasName).toList(), visitor)) {
         return -1;
       }

@@ -32,19 +32,20 @@ final class ShortCutover {
    * @return empty if only a comparison of all keys can decide
    */
   Optional<CutoverOutcome> run() throws InterruptedException {
-    long startNanos = host.nanoTime();
-    long repairsBefore = sum(shard -> shard.dirty.repairs());
+    
+    long checkedBefore = sum(shard -> shard.dirty.checkedKeys());
     for (ChangeReplicator shard : shards) {
       shard.recheckFindings();
     }
     List<SourceState> states = inspect();
     for (int round = 1; !isStillWritten; round++) {
-      long updatesBefore = sum(shard -> shard.dirty.updates());
+      long startNanos = host.nanoTime();
+long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
       shards.forEach(ChangeReplicator::markStreamsWithGroups);
       if (!repairAll()) {
         return Optional.empty();
       }
-      boolean foundNothing = sum(shard -> shard.dirty.updates()) == updatesBefore;
+      boolean foundNothing = sum(shard -> shard.dirty.rewrittenKeys()) == rewrittenBefore;
       host.sleep(MIN_OBSERVATION.minusNanos(host.nanoTime() - startNanos));
       collect();
       if (!repairAll()) {
@@ -52,7 +53,7 @@ final class ShortCutover {
       }
       List<SourceState> before = states;
       states = inspect();
-      if (!mayHaveSilentWrites(before, states) || (round > 1 && foundNothing)) {
+      if (!mayHaveSilentWrites(before, states, round > 1 && foundNothing)) {
         break;
       }
       isStillWritten |= round == MAX_GROUP_ROUNDS;
@@ -71,13 +72,12 @@ final class ShortCutover {
             found,
             states,
             counted,
-            sum(shard -> shard.dirty.repairs()) - repairsBefore,
-            0,
+            sum(shard -> shard.dirty.checkedKeys()) - checkedBefore, sum(shard -> shard.found().repaired),
             sum(ChangeReplicator::deletedKeys),
             isStillWritten));
   }
 
-  /** Returns false if a shard is no longer verified, or its keys do not settle. */
+  /** Repairs until no key is left or a writer shows. Returns false if neither result is reached. */
   private boolean repairAll() throws InterruptedException {
     for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
       for (ChangeReplicator shard : shards) {
@@ -109,13 +109,18 @@ final class ShortCutover {
     return states;
   }
 
-  /** Consumers send no notifications, so only the source's count of writes can rule them out. */
-  private boolean mayHaveSilentWrites(List<SourceState> before, List<SourceState> after) {
-    return IntStream.range(0, shards.size())
-        .anyMatch(i ->
-            shards.get(i).hasStreamsWithGroups()
-                && (!after.get(i).countsWrites() || after.get(i).wasWrittenSince(before.get(i))));
-  }
+/**
+ * Consumers send no notifications, so the source's count of writes must rule them out. If it has
+ * none, or counts other keys too, two readings of the groups must agree instead.
+ */
+private boolean mayHaveSilentWrites(List<SourceState> before, List<SourceState> after, boolean readingsAgree) {
+ for (int i = 0; i < shards.size(); i++) {
+  SourceState now = after.get(i);
+  boolean isRuledOut = now.countsWrites() ? !now.wasWrittenSince(before.get(i)) || (readingsAgree && !shards.get(i).copy.scope.isWhole()) : readingsAgree;
+  if (shards.get(i).hasUnreportedConsumers() && !isRuledOut) { return true; }
+ }
+ return false;
+}
 
   private long sum(ToLongFunction<ChangeReplicator> count) {
     return shards.stream().mapToLong(count).sum();

@@ -41,6 +41,10 @@ public final class DeltaSync {
   private final ElementHashes wanted = new ElementHashes(MAX_ELEMENTS);
   private final List<Element> surplus = new ArrayList<>();
   private long surplusBytes;
+
+/** XCLAIM cannot make an entry pending that the copy no longer has. */
+private boolean needsTrimmedEntry;
+
   private @Nullable String start = ElementPage.START;
 
   private DeltaSync(RespKey original, KeyType type, RedisLink target, RespWriter writer) {
@@ -92,12 +96,14 @@ public final class DeltaSync {
       writer.send(name, "PERSIST", name);
     }
     writer.expire(name, original.expiresAtMillis());
-    Consumer<Element> write =
+    Id oldest = copy.stream().firstId();
+Consumer<Element> write =
         element -> {
           long hash = hash(element);
           wanted.add(hash);
           if (present.indexOf(hash) < 0) {
             writer.add(name, type, element);
+needsTrimmedEntry |= element instanceof Element.Pending pending && oldest != null && pending.id().compareTo(oldest) < 0;
           }
         };
     original.readPages(start, write);
@@ -132,9 +138,8 @@ public final class DeltaSync {
     if (surplusBytes > MAX_SURPLUS_BYTES || copy.type() != type) {
       return Result.FAILED;
     }
-    // XDEL raises the highest deleted id, which XSETID cannot reset. An entry above the source's
-    // was
-    // trimmed during the read, and goes with that change.
+    // XDEL raises the highest deleted id, which XSETID cannot reset. An entry above the
+// source's highest was trimmed during the read, and goes with that change.
     Id maxDeleted = original.stream().header().maxDeletedId();
     boolean leavesEntries =
         original.stream().header().entriesAdded() >= 0
@@ -153,8 +158,7 @@ public final class DeltaSync {
   }
 
   private boolean hasFailed() {
-    return original.type() == null
-        || !writer.failures().isEmpty()
+    return needsTrimmedEntry || original.type() == null || !writer.failures().isEmpty()
         || !writer.withoutGroups().isEmpty();
   }
 

@@ -108,7 +108,7 @@ public final class RespKey {
     }
     type = TYPES.get(reply instanceof Reply.Status status ? status.text() : bytes(reply));
     if (type == null && !text(reply).equals("none")) {
-      problem = "it has the type " + text(reply) + ", which belongs to a module";
+      problem = "it has the type " + text(reply) + ", which belongs to a module or a later Redis";
     }
   }
 
