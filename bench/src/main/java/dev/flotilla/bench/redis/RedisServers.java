@@ -158,7 +158,7 @@ public final class RedisServers {
     return number.find() ? number.group() : line;
   }
 
-  private static long launch(
+  static long launch(
       Processes processes, List<String> wrapper, String program, int port, List<String> options)
       throws IOException, InterruptedException {
     Path data = Files.createDirectory(processes.directory().resolve("data-" + port));

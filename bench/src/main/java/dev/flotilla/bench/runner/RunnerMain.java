@@ -5,6 +5,7 @@ import dev.flotilla.bench.compare.CompareBenchmark;
 import dev.flotilla.bench.growth.GrowthBenchmark;
 import dev.flotilla.bench.large.LargeBenchmark;
 import dev.flotilla.bench.moves.MovesBenchmark;
+import dev.flotilla.bench.redis.MigrationBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
 import dev.flotilla.bench.scenarios.BackupBenchmark;
 import dev.flotilla.bench.scenarios.ScaleBenchmark;
@@ -53,6 +54,7 @@ public final class RunnerMain {
         .addSubcommand(new BackupBenchmark(workspace))
         .addSubcommand(new TransactionsBenchmark(workspace))
         .addSubcommand(new RedisBenchmark(workspace))
+        .addSubcommand(new MigrationBenchmark(workspace))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOverwrittenOptionsAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)

@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.data;
 
-import java.util.List;
 import com.google.protobuf.ByteString;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -12,6 +11,7 @@ import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.cluster.StoredLibraries;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -49,13 +49,19 @@ final class CopyWarnings {
   }
 
   /** Names the evicting quotas on parts of a Redis database, which INFO does not show. */
-List<String> quotasWithinDatabases() {
- return evictingQuotas().keySet().stream().filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+")).map(CopyWarnings::evictionWarning).toList();
-}
+  List<String> quotasWithinDatabases() {
+    return evictingQuotas().keySet().stream()
+        .filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+"))
+        .map(CopyWarnings::evictionWarning)
+        .toList();
+  }
 
-private static String evictionWarning(ByteString prefix) { return "warning: the quota of %s evicts, so it may not keep all of its keys.".formatted(OneLine.ofBytes(prefix.toByteArray())); }
+  private static String evictionWarning(ByteString prefix) {
+    return "warning: the quota of %s evicts, so it may not keep all of its keys."
+        .formatted(OneLine.ofBytes(prefix.toByteArray()));
+  }
 
-/** Wraps a target, so that it reports the evicting quotas under which it has written keys. */
+  /** Wraps a target, so that it reports the evicting quotas under which it has written keys. */
   KeyTarget watchingQuotas(KeyTarget target, CopyReport report) {
     Map<ByteString, JsonNode> quotas = evictingQuotas();
     return quotas.isEmpty() ? target : new QuotaWatch(target, quotas, report);

@@ -151,7 +151,8 @@ public final class ImportCommand implements Callable<Integer> {
       Map<String, @Nullable Object> counts =
           Json.object(
               "written", report.written(), "kept", report.kept(), "expired", report.expired());
-      if (isRdb || report.failed() > 0) { counts.putAll(Json.object("libraries", report.libraries(), "notImported", report.failed()));
+      if (isRdb || report.failed() > 0) {
+        counts.putAll(Json.object("libraries", report.libraries(), "notImported", report.failed()));
       }
       options.print(terminal, counts, report.summary());
       return report.failed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
@@ -182,8 +183,10 @@ public final class ImportCommand implements Callable<Integer> {
             given == null ? RedisPortUrl.of(options.cluster(), "--to") : given,
             options::sslContext,
             options.token());
-    if (given == null) { new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem); }
-return redis.run(copy, target, terminal, options.json(), StopSignals::install);
+    if (given == null) {
+      new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem);
+    }
+    return redis.run(copy, target, terminal, options.json(), StopSignals::install);
   }
 
   private String defaultTarget() {

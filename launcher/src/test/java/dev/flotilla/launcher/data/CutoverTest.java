@@ -82,7 +82,7 @@ final class CutoverTest {
   private final Queue<Action> whenReady = new ArrayDeque<>();
 
   private Action afterStop = () -> {};
-private Action duringObservation = () -> {};
+  private Action duringObservation = () -> {};
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
@@ -264,7 +264,14 @@ private Action duringObservation = () -> {};
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"HSET hash0 7 other", "DEL list0", "FLUSHALL", "SWAPDB 0 3", "MOVE set0 3", "XGROUP DESTROY stream0 g0"})
+      strings = {
+        "HSET hash0 7 other",
+        "DEL list0",
+        "FLUSHALL",
+        "SWAPDB 0 3",
+        "MOVE set0 3",
+        "XGROUP DESTROY stream0 g0"
+      })
   void anotherProgramsChangeOfTheTargetIsUndone(String command) throws Exception {
     prepare(false);
     whenReady.add(() -> write(target, command));
@@ -361,31 +368,35 @@ private Action duringObservation = () -> {};
     public void sleep(Duration time) {
       // A second ends the pause between two rounds, so one round follows each action.
       skippedNanos += 1_000_000_000;
-      if (isStopped && time.isPositive()) { run(duringObservation); }
-if (isReady && !isStopped) {
+      if (isStopped && time.isPositive()) {
+        run(duringObservation);
+      }
+      if (isReady && !isStopped) {
         run(Objects.requireNonNullElse(whenReady.poll(), () -> {}));
         isStopped = whenReady.isEmpty();
       }
     }
   }
 
-@Test void aConsumerThatWasNotStoppedIsNamed() throws Exception {
- prepare(true);
- duringObservation = () -> write(source, "XREADGROUP GROUP g0 c0 COUNT 1 STREAMS stream0 >");
+  @Test
+  void aConsumerThatWasNotStoppedIsNamed() throws Exception {
+    prepare(true);
+    duringObservation = () -> write(source, "XREADGROUP GROUP g0 c0 COUNT 1 STREAMS stream0 >");
 
- assertThat(copy().document()).containsEntry("equal", false).containsEntry("stillWritten", true);
-}
+    assertThat(copy().document()).containsEntry("equal", false).containsEntry("stillWritten", true);
+  }
 
-@Test void aSourceThatRestartsEmptyTakesNoStreamWithIt() throws Exception {
- prepare(true);
- whenReady.add(() -> {
-  redis.close();
-  redis = rig.redisAt(redis.port, List.of("--notify-keyspace-events", "EA"));
-  there = rig.connect(redis);
- });
- whenReady.add(() -> {});
+  @Test
+  void aSourceThatRestartsEmptyTakesNoStreamWithIt() throws Exception {
+    prepare(true);
+    whenReady.add(() -> {
+      redis.close();
+      redis = rig.redisAt(redis.port, List.of("--notify-keyspace-events", "EA"));
+      there = rig.connect(redis);
+    });
+    whenReady.add(() -> {});
 
- assertThat(copy().isEqual()).isFalse();
- assertThat(target.call("XLEN stream0")).isEqualTo(":1100");
-}
+    assertThat(copy().isEqual()).isFalse();
+    assertThat(target.call("XLEN stream0")).isEqualTo(":1100");
+  }
 }

@@ -21,9 +21,9 @@ public interface ChangeFeed extends AutoCloseable {
   }
 
   /** Stops reporting losses that are only suspected, once a full comparison decides anyway. */
-default void ignoreStatistics() {}
+  default void ignoreStatistics() {}
 
-/** Drops the changes so far, which a full comparison is about to find anyway. */
+  /** Drops the changes so far, which a full comparison is about to find anyway. */
   default void skipToNow() throws InterruptedException {
     take(true);
   }

@@ -1,6 +1,5 @@
 package dev.flotilla.transfer.live;
 
-import java.util.OptionalLong;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.transfer.resp.RespKey;
@@ -9,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,14 +38,16 @@ final class ChangeReplicator implements AutoCloseable {
   private final Set<Integer> usedDatabases = new HashSet<>();
   private List<Integer> sourceDatabases = List.of();
 
-/** Keys that differed after a change in the target, which the source's next changes may explain. */
-private final Set<DatabaseKey> suspects = new LinkedHashSet<>();
+  /**
+   * Keys that differed after a change in the target, which the source's next changes may explain.
+   */
+  private final Set<DatabaseKey> suspects = new LinkedHashSet<>();
 
-/** The number of the target's own keys, once a comparison without any loss has counted them. */
-private OptionalLong ownKeys = OptionalLong.empty();
+  /** The number of the target's own keys, once a comparison without any loss has counted them. */
+  private OptionalLong ownKeys = OptionalLong.empty();
 
-private boolean hasEverLostChanges;
-private long streamBytes;
+  private boolean hasEverLostChanges;
+  private long streamBytes;
   private long maxBytes;
   private Findings found;
   private State state = State.UNVERIFIED;
@@ -101,7 +103,8 @@ private long streamBytes;
   }
 
   void forgoVerification(String why) {
-    whyUnverifiable = why; feed.ignoreStatistics();
+    whyUnverifiable = why;
+    feed.ignoreStatistics();
     targetChanges.close();
   }
 
@@ -125,7 +128,8 @@ private long streamBytes;
           }
           return feed.take(upToNow);
         });
-    batch.keys.forEach(dirty::add); reportSuspects(batch);
+    batch.keys.forEach(dirty::add);
+    reportSuspects(batch);
     changes += batch.keys.size();
     if (batch.loss != null) {
       lose(batch.loss);
@@ -144,22 +148,32 @@ private long streamBytes;
   }
 
   private void reportSuspects(ChangeBatch sourceChanges) {
- suspects.removeAll(sourceChanges.keys.keySet());
- if (!suspects.isEmpty() && sourceChanges.loss == null) {
-  if (found.repaired == 0) { host.problem("warning: %s was changed or evicted in %s, and is copied again. Let no program write there yet.".formatted(MigrationReport.describe(suspects.iterator().next()), copy.target.name())); }
-  found.repaired += suspects.size();
- }
- suspects.clear();
-}
+    suspects.removeAll(sourceChanges.keys.keySet());
+    if (!suspects.isEmpty() && sourceChanges.loss == null) {
+      if (found.repaired == 0) {
+        host.problem(
+            "warning: %s was changed or evicted in %s, and is copied again. Let no program write there yet."
+                .formatted(
+                    MigrationReport.describe(suspects.iterator().next()), copy.target.name()));
+      }
+      found.repaired += suspects.size();
+    }
+    suspects.clear();
+  }
 
-/** Returns whether some of so many keys that only the target has are deletions that were missed. */
-boolean hasMissedDeletions(long extraKeys) { return hasEverLostChanges && extraKeys > ownKeys.orElse(Long.MAX_VALUE); }
+  /**
+   * Returns whether some of so many keys that only the target has are deletions that were missed.
+   */
+  boolean hasMissedDeletions(long extraKeys) {
+    return hasEverLostChanges && extraKeys > ownKeys.orElse(Long.MAX_VALUE);
+  }
 
-private void lose(String cause) {
+  private void lose(String cause) {
     if (!hasLostChanges) {
       host.problem(cause + ", so all keys are compared.");
     }
-    hasLostChanges = true; hasEverLostChanges = true;
+    hasLostChanges = true;
+    hasEverLostChanges = true;
     state = State.UNVERIFIED;
   }
 
@@ -172,7 +186,8 @@ private void lose(String cause) {
 
   /** Compares all keys while the application writes. A loss of changes ends the attempt. */
   void compareAll(KeyspacePass.Observer between) throws InterruptedException {
-    if (whyUnverifiable().isEmpty() && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
+    if (whyUnverifiable().isEmpty()
+        && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
       forgoVerification(
           copy.target.name()
               + " refuses CLIENT TRACKING, which would show other programs' writes to it");
@@ -181,9 +196,11 @@ private void lose(String cause) {
     found = new Findings(omitted);
     state = State.VERIFYING;
     hasLostChanges = false;
-    streamsWithGroups.clear(); streamBytes = 0; suspects.clear();
-sourceDatabases = copy.retrying(() -> copy.source.databases(copy.source.state()));
-copy.onRead(this::remember);
+    streamsWithGroups.clear();
+    streamBytes = 0;
+    suspects.clear();
+    sourceDatabases = copy.retrying(() -> copy.source.databases(copy.source.state()));
+    copy.onRead(this::remember);
     copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.doubts::add);
     KeyspacePass pass = new KeyspacePass(copy, found, prunes);
     boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(between));
@@ -191,7 +208,9 @@ copy.onRead(this::remember);
     if (isComplete && state == State.VERIFYING && found.doubts.isEmpty()) {
       state = State.VERIFIED;
       failedVerifications = 0;
-if (!hasEverLostChanges) { ownKeys = OptionalLong.of(found.extraKeys()); }
+      if (!hasEverLostChanges) {
+        ownKeys = OptionalLong.of(found.extraKeys());
+      }
       return;
     }
     state = State.UNVERIFIED;
@@ -205,8 +224,7 @@ if (!hasEverLostChanges) { ownKeys = OptionalLong.of(found.extraKeys()); }
 
   private void remember(int database, RespKey read) {
     usedDatabases.add(database);
-    if (whyUnverifiable != null
-        || (!read.hasGroups() && streamsWithGroups.isEmpty())) {
+    if (whyUnverifiable != null || (!read.hasGroups() && streamsWithGroups.isEmpty())) {
       return;
     }
     DatabaseKey key = new DatabaseKey(database, read.name());
@@ -223,7 +241,8 @@ if (!hasEverLostChanges) { ownKeys = OptionalLong.of(found.extraKeys()); }
     streamsWithGroups.forEach(key -> dirty.add(key, true));
   }
 
-  boolean hasUnreportedConsumers() { return !feed.reportsConsumerGroups() && !streamsWithGroups.isEmpty();
+  boolean hasUnreportedConsumers() {
+    return !feed.reportsConsumerGroups() && !streamsWithGroups.isEmpty();
   }
 
   /** Looks again at the differences that were found while the application wrote. */
@@ -260,10 +279,12 @@ if (!hasEverLostChanges) { ownKeys = OptionalLong.of(found.extraKeys()); }
           Set<ByteString> extras = Set.copyOf(absent);
           for (ByteString name : differing) {
             DatabaseKey key = new DatabaseKey(database, name);
-if (!extras.contains(name)) {
- if (!dirty.contains(key)) { suspects.add(key); }
- dirty.add(key, false);
-}
+            if (!extras.contains(name)) {
+              if (!dirty.contains(key)) {
+                suspects.add(key);
+              }
+              dirty.add(key, false);
+            }
           }
           return true;
         });

@@ -60,9 +60,11 @@ final class DirtyKeys {
     return keys.isEmpty();
   }
 
-  boolean contains(DatabaseKey key) { return keys.containsKey(key); }
+  boolean contains(DatabaseKey key) {
+    return keys.containsKey(key);
+  }
 
-int size() {
+  int size() {
     return keys.size();
   }
 

@@ -58,9 +58,11 @@ final class Findings {
     return omissions.size() + furtherOmissions;
   }
 
-  boolean remembersAllExtras() { return furtherExtras == 0; }
+  boolean remembersAllExtras() {
+    return furtherExtras == 0;
+  }
 
-long extraKeys() {
+  long extraKeys() {
     return extras.size() + furtherExtras;
   }
 

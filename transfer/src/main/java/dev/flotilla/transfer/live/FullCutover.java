@@ -31,7 +31,8 @@ final class FullCutover {
   CutoverOutcome run() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       shard.copy.retrying(() -> {
-        shard.feed().ignoreStatistics(); shard.feed().skipToNow();
+        shard.feed().ignoreStatistics();
+        shard.feed().skipToNow();
         return shard;
       });
     }

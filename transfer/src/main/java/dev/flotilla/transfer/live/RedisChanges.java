@@ -39,11 +39,11 @@ public final class RedisChanges implements ChangeFeed {
   private final boolean isSaidToNotify;
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
-private boolean readsStatistics = true;
+  private boolean readsStatistics = true;
 
-// Writes without any notification refute the operator's word on the setting.
-private boolean hasCountedWrites;
-private volatile boolean hasHeardOfWrites;
+  // Writes without any notification refute the operator's word on the setting.
+  private boolean hasCountedWrites;
+  private volatile boolean hasHeardOfWrites;
   private Evidence evidence = new Evidence(null, new CommandCounters(Map.of()), false, 0);
 
   /**
@@ -100,7 +100,9 @@ private volatile boolean hasHeardOfWrites;
               + SETTING
               + ". If that setting has the letters EA, say so with --redis-notifies");
     }
-    if (flags == null ? hasCountedWrites && !hasHeardOfWrites : !areReported(flags) || !flags.contains("A")) {
+    if (flags == null
+        ? hasCountedWrites && !hasHeardOfWrites
+        : !areReported(flags) || !flags.contains("A")) {
       return Optional.of("the source's " + SETTING + " lacks the letters EA");
     }
     if (evidence.isReplica()) {
@@ -128,16 +130,19 @@ private volatile boolean hasHeardOfWrites;
     return batch;
   }
 
-  @Override public void ignoreStatistics() { readsStatistics = false; }
+  @Override
+  public void ignoreStatistics() {
+    readsStatistics = false;
+  }
 
-private @Nullable String unreportedChange() {
+  private @Nullable String unreportedChange() {
     Evidence before = evidence;
     evidence = inspect(before.flags() != null);
     hasCountedWrites |= evidence.writes() > before.writes();
     if (!Objects.equals(before.flags(), evidence.flags()) || evidence.isReplica()) {
       return "The source's settings have changed";
     }
-    
+
     return evidence
         .counters()
         .ranSince(before.counters(), UNREPORTED)
@@ -156,8 +161,10 @@ private @Nullable String unreportedChange() {
     ByteString key = isByKey ? channel.substring(start.end()) : text;
     String event = (isByKey ? text : channel.substring(start.end())).toStringUtf8();
     int database = Integer.parseInt(start.group(2));
-    if (!hasHeardOfWrites && !event.matches("expired|evicted|keymiss")) { hasHeardOfWrites = true; }
-if (scope.has(database, key) && !event.equals("keymiss")) {
+    if (!hasHeardOfWrites && !event.matches("expired|evicted|keymiss")) {
+      hasHeardOfWrites = true;
+    }
+    if (scope.has(database, key) && !event.equals("keymiss")) {
       batch.add(
           new DatabaseKey(database, key),
           event.endsWith("expired"),

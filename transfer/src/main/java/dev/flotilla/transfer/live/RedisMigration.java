@@ -81,7 +81,8 @@ public final class RedisMigration implements AutoCloseable {
     CutoverOutcome end = cutOver(hadKeys);
     report.document().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
     Map<Integer, Long> leftOut = databasesLeftOut();
-    report.conclude(end, obstacles(end, !leftOut.isEmpty()), first().target, hadKeys, settings.prunes());
+    report.conclude(
+        end, obstacles(end, !leftOut.isEmpty()), first().target, hadKeys, settings.prunes());
     report.warnOfDatabases(leftOut);
     report.document().put("databasesLeftOut", leftOut.keySet());
     return report;
@@ -149,7 +150,9 @@ public final class RedisMigration implements AutoCloseable {
       for (ChangeReplicator shard : shards) {
         shard.collect(true);
       }
-      if (shards.stream().allMatch(shard -> shard.isVerified() && (hadKeys || shard.found().remembersAllExtras()))) {
+      if (shards.stream()
+          .allMatch(
+              shard -> shard.isVerified() && (hadKeys || shard.found().remembersAllExtras()))) {
         host.line("Comparing the latest changes.");
         Optional<CutoverOutcome> end = new ShortCutover(shards, host).run();
         if (end.isPresent()) {
@@ -188,7 +191,8 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   /** Returns why the result is not Equal, apart from single keys and writers. */
-  private List<String> obstacles(CutoverOutcome end, boolean leavesDatabases) throws InterruptedException {
+  private List<String> obstacles(CutoverOutcome end, boolean leavesDatabases)
+      throws InterruptedException {
     List<String> obstacles =
         new ArrayList<>(
             end.shards().stream().flatMap(shard -> shard.doubts.stream()).distinct().toList());
@@ -204,11 +208,18 @@ public final class RedisMigration implements AutoCloseable {
         host.problem("warning: " + restart + ". The copy has the values that it has now.");
       }
     }
-    if (!settings.prunes() && IntStream.range(0, shards.size()).anyMatch(i -> shards.get(i).hasMissedDeletions(end.shards().get(i).extraKeys()))) {
- obstacles.add("Keys were deleted at the source without a notification, and their copies remain.");
-}
-// Functions and indexes serve a whole server. Where keys stay, they may be another program's.
-    boolean leavesKeys = !first().scope.isWhole() && (leavesDatabases || !first().target.isOurs() || shards.stream().anyMatch(shard -> shard.copy.hasSeenOtherPrefix()));
+    if (!settings.prunes()
+        && IntStream.range(0, shards.size())
+            .anyMatch(i -> shards.get(i).hasMissedDeletions(end.shards().get(i).extraKeys()))) {
+      obstacles.add(
+          "Keys were deleted at the source without a notification, and their copies remain.");
+    }
+    // Functions and indexes serve a whole server. Where keys stay, they may be another program's.
+    boolean leavesKeys =
+        !first().scope.isWhole()
+            && (leavesDatabases
+                || !first().target.isOurs()
+                || shards.stream().anyMatch(shard -> shard.copy.hasSeenOtherPrefix()));
     for (String missing : missingFeatures(!leavesKeys)) {
       if (leavesKeys) {
         host.problem("warning: not copied: " + missing);

@@ -59,8 +59,11 @@ final class ReplicationLoop {
       }
       replicate();
       boolean isReady =
-          whyUnverifiable().isPresent() || shards.stream().noneMatch(ChangeReplicator::needsComparison);
-      if (!hasPrompted && !isStopped.getAsBoolean() && isReady
+          whyUnverifiable().isPresent()
+              || shards.stream().noneMatch(ChangeReplicator::needsComparison);
+      if (!hasPrompted
+          && !isStopped.getAsBoolean()
+          && isReady
           && (roundNanos < CAUGHT_UP.toNanos() || ++slowRounds >= MAX_ROUNDS_TO_CATCH_UP)) {
         beforePrompt.run();
         prompt();

@@ -57,7 +57,7 @@ public final class ShardCopy implements AutoCloseable {
   private BiConsumer<Integer, RespKey> readKeys = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
   private long outages;
-private boolean hasSeenOtherPrefix;
+  private boolean hasSeenOtherPrefix;
 
   /** The source that has named the keys at hand, by a scan or by notifications. */
   private SourceState atScanStart;
@@ -114,9 +114,11 @@ private boolean hasSeenOtherPrefix;
   }
 
   /** Returns whether a scan of an import's source has shown a key without the scope's prefix. */
-boolean hasSeenOtherPrefix() { return hasSeenOtherPrefix; }
+  boolean hasSeenOtherPrefix() {
+    return hasSeenOtherPrefix;
+  }
 
-boolean isReplaced() {
+  boolean isReplaced() {
     return isReplaced;
   }
 
@@ -224,12 +226,14 @@ boolean isReplaced() {
     String cursor = "0";
     do {
       boolean listsAll = target.isOurs() && server.equals(source.server) && !hasSeenOtherPrefix;
-// Redis returns a few more keys than it is asked for, and they should still be one batch.
-      Object[] scan = {"SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20};
+      // Redis returns a few more keys than it is asked for, and they should still be one batch.
+      Object[] scan = {
+        "SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20
+      };
       Reply page = retrying(() -> server.in(database).call(scan));
       List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
       seen += all.size();
-hasSeenOtherPrefix |= listsAll && !all.stream().allMatch(scope::hasName);
+      hasSeenOtherPrefix |= listsAll && !all.stream().allMatch(scope::hasName);
       if (!inBatches(all.stream().filter(scope::hasName).toList(), visitor)) {
         return -1;
       }

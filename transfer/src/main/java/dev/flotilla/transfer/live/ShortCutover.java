@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
-import java.util.stream.IntStream;
 
 /** Finishes verified shards after the stop, by comparing only the keys that may have changed. */
 final class ShortCutover {
@@ -32,7 +31,7 @@ final class ShortCutover {
    * @return empty if only a comparison of all keys can decide
    */
   Optional<CutoverOutcome> run() throws InterruptedException {
-    
+
     long checkedBefore = sum(shard -> shard.dirty.checkedKeys());
     for (ChangeReplicator shard : shards) {
       shard.recheckFindings();
@@ -40,7 +39,7 @@ final class ShortCutover {
     List<SourceState> states = inspect();
     for (int round = 1; !isStillWritten; round++) {
       long startNanos = host.nanoTime();
-long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
+      long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
       shards.forEach(ChangeReplicator::markStreamsWithGroups);
       if (!repairAll()) {
         return Optional.empty();
@@ -72,7 +71,8 @@ long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
             found,
             states,
             counted,
-            sum(shard -> shard.dirty.checkedKeys()) - checkedBefore, sum(shard -> shard.found().repaired),
+            sum(shard -> shard.dirty.checkedKeys()) - checkedBefore,
+            sum(shard -> shard.found().repaired),
             sum(ChangeReplicator::deletedKeys),
             isStillWritten));
   }
@@ -109,18 +109,25 @@ long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
     return states;
   }
 
-/**
- * Consumers send no notifications, so the source's count of writes must rule them out. If it has
- * none, or counts other keys too, two readings of the groups must agree instead.
- */
-private boolean mayHaveSilentWrites(List<SourceState> before, List<SourceState> after, boolean readingsAgree) {
- for (int i = 0; i < shards.size(); i++) {
-  SourceState now = after.get(i);
-  boolean isRuledOut = now.countsWrites() ? !now.wasWrittenSince(before.get(i)) || (readingsAgree && !shards.get(i).copy.scope.isWhole()) : readingsAgree;
-  if (shards.get(i).hasUnreportedConsumers() && !isRuledOut) { return true; }
- }
- return false;
-}
+  /**
+   * Consumers send no notifications, so the source's count of writes must rule them out. If it has
+   * none, or counts other keys too, two readings of the groups must agree instead.
+   */
+  private boolean mayHaveSilentWrites(
+      List<SourceState> before, List<SourceState> after, boolean readingsAgree) {
+    for (int i = 0; i < shards.size(); i++) {
+      SourceState now = after.get(i);
+      boolean isRuledOut =
+          now.countsWrites()
+              ? !now.wasWrittenSince(before.get(i))
+                  || (readingsAgree && !shards.get(i).copy.scope.isWhole())
+              : readingsAgree;
+      if (shards.get(i).hasUnreportedConsumers() && !isRuledOut) {
+        return true;
+      }
+    }
+    return false;
+  }
 
   private long sum(ToLongFunction<ChangeReplicator> count) {
     return shards.stream().mapToLong(count).sum();

@@ -42,8 +42,8 @@ public final class DeltaSync {
   private final List<Element> surplus = new ArrayList<>();
   private long surplusBytes;
 
-/** XCLAIM cannot make an entry pending that the copy no longer has. */
-private boolean needsTrimmedEntry;
+  /** XCLAIM cannot make an entry pending that the copy no longer has. */
+  private boolean needsTrimmedEntry;
 
   private @Nullable String start = ElementPage.START;
 
@@ -97,13 +97,16 @@ private boolean needsTrimmedEntry;
     }
     writer.expire(name, original.expiresAtMillis());
     Id oldest = copy.stream().firstId();
-Consumer<Element> write =
+    Consumer<Element> write =
         element -> {
           long hash = hash(element);
           wanted.add(hash);
           if (present.indexOf(hash) < 0) {
             writer.add(name, type, element);
-needsTrimmedEntry |= element instanceof Element.Pending pending && oldest != null && pending.id().compareTo(oldest) < 0;
+            needsTrimmedEntry |=
+                element instanceof Element.Pending pending
+                    && oldest != null
+                    && pending.id().compareTo(oldest) < 0;
           }
         };
     original.readPages(start, write);
@@ -139,7 +142,7 @@ needsTrimmedEntry |= element instanceof Element.Pending pending && oldest != nul
       return Result.FAILED;
     }
     // XDEL raises the highest deleted id, which XSETID cannot reset. An entry above the
-// source's highest was trimmed during the read, and goes with that change.
+    // source's highest was trimmed during the read, and goes with that change.
     Id maxDeleted = original.stream().header().maxDeletedId();
     boolean leavesEntries =
         original.stream().header().entriesAdded() >= 0
@@ -158,7 +161,9 @@ needsTrimmedEntry |= element instanceof Element.Pending pending && oldest != nul
   }
 
   private boolean hasFailed() {
-    return needsTrimmedEntry || original.type() == null || !writer.failures().isEmpty()
+    return needsTrimmedEntry
+        || original.type() == null
+        || !writer.failures().isEmpty()
         || !writer.withoutGroups().isEmpty();
   }
 

@@ -1,0 +1,98 @@
+package dev.flotilla.bench.redis;
+
+import dev.flotilla.bench.testbed.BenchWorkspace;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Scale;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Moves a Redis in and out. Each figure is a ratio of two times of one run, so there are no rounds.
+ */
+@Command(
+    name = "migration",
+    description = {
+      "Moves a Redis into three groups on three nodes and back, by files and by live copies.",
+      "It needs redis-server and redis-cli."
+    })
+public final class MigrationBenchmark extends Benchmark {
+  private static final int FEW_KEYS = 10_000;
+
+  private enum Part {
+    FILES,
+    FOUNDING,
+    LIVE
+  }
+
+  @Option(names = "--keys", description = "At least 10,000.")
+  private int keys = 1_000_000;
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "PART",
+      description = "Of files, founding and live.")
+  private List<Part> parts = List.of(Part.values());
+
+  public MigrationBenchmark(BenchWorkspace workspace) {
+    super(workspace, 26_080);
+  }
+
+  @Override
+  protected Scale plan() {
+    require(keys >= FEW_KEYS, "--keys: at least 10,000");
+    return new Scale(1, false);
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, (testbed, _) -> print(table(new MigrationSteps(testbed))));
+  }
+
+  private String table(MigrationSteps steps) throws IOException, InterruptedException {
+    StringBuilder table =
+        new StringBuilder(
+            "| step | seconds | against | seconds | ratio |\n| --- | ---: | --- | ---: | ---: |\n");
+    steps.fillRedis(keys);
+    double save = steps.timeRedis("save");
+    double load = steps.timeRedis("debug", "reload", "nosave");
+    if (parts.contains(Part.FILES)) {
+      steps.startCluster();
+      table.append(row("import of the file", steps.importFile(), "Redis's loading", load));
+      table.append(row("export as a file", steps.exportFile(), "Redis's SAVE", save));
+    }
+    if (parts.contains(Part.FOUNDING)) {
+      table.append(
+          row(
+              "founding from the file, until Ready",
+              steps.foundCluster(),
+              "Redis's loading",
+              load));
+    }
+    if (parts.contains(Part.LIVE)) {
+      List<MigrationSteps.LiveTimes> many = steps.copyInAndOut(keys);
+      steps.fillRedis(FEW_KEYS);
+      List<MigrationSteps.LiveTimes> few = steps.copyInAndOut(FEW_KEYS);
+      for (int i = 0; i < many.size(); i++) {
+        String name = "live " + many.get(i).command();
+        table.append(
+            row(name + ", until the stop", many.get(i).untilPrompt(), "Redis's loading", load));
+        table.append(
+            row(
+                name + ", from the stop to Equal",
+                many.get(i).afterStop(),
+                "10,000 keys",
+                few.get(i).afterStop()));
+      }
+    }
+    return table.toString();
+  }
+
+  private static String row(String step, double seconds, String against, double unit) {
+    return "| %s | %.2f | %s | %.2f | %.1f |%n"
+        .formatted(step, seconds, against, unit, seconds / unit);
+  }
+}
