@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.DidYouMean;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.jsonl.ExportMarks;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -19,9 +19,9 @@ import tools.jackson.databind.node.ObjectNode;
  * key. Exports may be sorted or joined. Lines without a mark are not counted, and a large
  * collection counts with its last line.
  */
-final class ExportMarks {
+public final class ExportMarks {
   static final String MARK = "export";
-  static final String TOTAL = "export_keys";
+  public static final String TOTAL = "export_keys";
 
   /** What version 0.3 printed for no keys. */
   static final String OLD_NO_KEYS = " ";
