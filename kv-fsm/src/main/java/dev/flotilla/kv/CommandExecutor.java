@@ -144,6 +144,9 @@ final class CommandExecutor {
               : raise(command.getRaiseValueLimit());
       case TICK -> {
         // The entry's timestamp has advanced the clock.
+        if (command.getTick().getBackgroundExpiry() && !fromClient) {
+          state.enableBackgroundExpiry();
+        }
         if (command.getTick().getReclaimSpace()) {
           reclaimSpace.run();
         }

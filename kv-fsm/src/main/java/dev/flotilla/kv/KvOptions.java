@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import dev.flotilla.slot.SlotRange;
 import java.util.List;
+import java.util.function.IntSupplier;
 
 /**
  * Initial slots and settings of a group. The first leader proposes them ({@link
@@ -10,13 +11,19 @@ import java.util.List;
  *
  * @param genesisEpoch epoch of the first slot table; 0 = the group proposes none
  * @param genesisSlots must not overlap
+ * @param level the cluster's feature level, as far as this node knows it
  */
-public record KvOptions(long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings) {
+public record KvOptions(
+    long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings, IntSupplier level) {
   public KvOptions {
     if (genesisEpoch < 0) {
       throw new IllegalArgumentException("genesisEpoch is " + genesisEpoch);
     }
     genesisSlots = List.copyOf(genesisSlots);
+  }
+
+  public KvOptions(long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings) {
+    this(genesisEpoch, genesisSlots, settings, () -> 0);
   }
 
   public KvOptions(long genesisEpoch, List<SlotRange> genesisSlots) {

@@ -174,6 +174,14 @@ final class KvState extends MovableState implements QuotaGroup {
   void assign(OwnedSlots table) {
     quotas.reassign(slotTable::owns, table::owns);
     servedSlotsChanged();
+    store(table);
+  }
+
+  void enableBackgroundExpiry() {
+    store(slotTable.withBackgroundExpiry());
+  }
+
+  private void store(OwnedSlots table) {
     slotTable = table;
     slotTableRecord = table.encode();
     staged().put(KeyCodec.SLOT_TABLE, slotTableRecord);

@@ -19,6 +19,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
@@ -37,6 +38,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /** Shared, so that the caller of {@link #wake} recognises a repeated tick by reference. */
   private static final byte[] TICK = encode(Tick.newBuilder());
+
+  private static final byte[] ENABLE_BACKGROUND_EXPIRY =
+      encode(Tick.newBuilder().setBackgroundExpiry(true));
+
+  /** Background expiry is enabled this long before a group's first record expires. */
+  private static final long ENABLE_AHEAD_MILLIS = 1_000;
 
   private static final byte[] CLAIMED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
@@ -248,9 +255,19 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
     byte[] walkStep = quotas.nextWalkStep();
-    return walkStep == null
-        ? wakeForExpiry(KvStateMachine::tick)
-        : Optional.of(new Wake(0, walkStep));
+    if (walkStep != null) {
+      return Optional.of(new Wake(0, walkStep));
+    }
+    Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
+    return hasBackgroundExpiry() || options.level().getAsInt() < Levels.V0_6
+        ? sweep
+        : sweep.map(due ->
+            new Wake(Math.max(0, due.atMillis() - ENABLE_AHEAD_MILLIS), ENABLE_BACKGROUND_EXPIRY));
+  }
+
+  @Override
+  protected boolean hasBackgroundExpiry() {
+    return state().slotTable().hasBackgroundExpiry();
   }
 
   private static byte[] encode(Tick.Builder tick) {

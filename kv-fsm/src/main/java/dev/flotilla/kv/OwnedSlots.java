@@ -16,15 +16,20 @@ import java.util.function.IntConsumer;
  */
 final class OwnedSlots {
   /** Before the first assignment. */
-  static final OwnedSlots NONE = new OwnedSlots(0, KvSettings.DEFAULT, new BitSet());
+  static final OwnedSlots NONE = new OwnedSlots(0, KvSettings.DEFAULT, new BitSet(), false);
 
   private static final int OWNED = 1;
+
+  /** The state of an empty range that marks {@link #hasBackgroundExpiry}, from level 7 on. */
+  private static final int BACKGROUND_EXPIRY = 2;
 
   private final long epoch;
   private final KvSettings settings;
   private final BitSet owned;
+  private final boolean backgroundExpiry;
 
-  private OwnedSlots(long epoch, KvSettings settings, BitSet owned) {
+  private OwnedSlots(long epoch, KvSettings settings, BitSet owned, boolean backgroundExpiry) {
+    this.backgroundExpiry = backgroundExpiry;
     this.epoch = epoch;
     this.settings = settings;
     this.owned = owned;
@@ -42,7 +47,7 @@ final class OwnedSlots {
       }
       owned.set(range.from(), range.to());
     }
-    return new OwnedSlots(epoch, settings, owned);
+    return new OwnedSlots(epoch, settings, owned, false);
   }
 
   long epoch() {
@@ -53,26 +58,34 @@ final class OwnedSlots {
     return settings;
   }
 
+  boolean hasBackgroundExpiry() {
+    return backgroundExpiry;
+  }
+
+  OwnedSlots withBackgroundExpiry() {
+    return new OwnedSlots(epoch, settings, owned, true);
+  }
+
   boolean owns(int slot) {
     return owned.get(slot);
   }
 
   OwnedSlots with(KvSettings changed) {
-    return new OwnedSlots(epoch, changed, owned);
+    return new OwnedSlots(epoch, changed, owned, backgroundExpiry);
   }
 
   /** After an incoming move. The epoch may be older than that of the group's outgoing move. */
   OwnedSlots with(BitSet slots, long moveEpoch) {
     BitSet more = (BitSet) owned.clone();
     more.or(slots);
-    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, more);
+    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, more, backgroundExpiry);
   }
 
   /** After an outgoing move. */
   OwnedSlots without(BitSet slots, long moveEpoch) {
     BitSet fewer = (BitSet) owned.clone();
     fewer.andNot(slots);
-    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, fewer);
+    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, fewer, backgroundExpiry);
   }
 
   byte[] toBitmap() {
@@ -102,6 +115,9 @@ final class OwnedSlots {
       writer.writeNumber(from).writeNumber(to - from).writeByte(OWNED).writeNumber(epoch);
       from = owned.nextSetBit(to);
     }
+    if (backgroundExpiry) {
+      writer.writeNumber(0).writeNumber(0).writeByte(BACKGROUND_EXPIRY).writeNumber(epoch);
+    }
     return writer.toArray();
   }
 
@@ -116,16 +132,19 @@ final class OwnedSlots {
             reader.readNumber(),
             reader.readNumber());
     BitSet owned = new BitSet(Slots.COUNT);
+    boolean backgroundExpiry = false;
     while (!reader.atEnd()) {
       int from = reader.readInt();
       int to = from + reader.readInt();
       int state = reader.readByte();
-      if (state != OWNED) {
+      if (state == BACKGROUND_EXPIRY && from == to) {
+        backgroundExpiry = true;
+      } else if (state != OWNED) {
         throw new IllegalStateException("the slot table holds the unknown state " + state);
       }
       reader.readNumber();
       owned.set(from, to);
     }
-    return new OwnedSlots(epoch, settings, owned);
+    return new OwnedSlots(epoch, settings, owned, backgroundExpiry);
   }
 }

@@ -6,7 +6,9 @@ import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.kv.state.ReplayedLog;
 import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.io.IOException;
@@ -46,6 +48,24 @@ class ReplayTest {
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void h36_h57_everyLifeOfTheSameLogComesToTheSameState(long seed) {
     replayed(new RandomLog(seed).entries(1_200)).liveThrough(seed, root, resources);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void everyLifeOfALogWithBackgroundExpiryComesToTheSameState(long seed) {
+    List<CommittedEntry> log = new RandomLog(seed).entries(600);
+    byte[] enable =
+        Command.newBuilder()
+            .setTick(Tick.newBuilder().setBackgroundExpiry(true))
+            .build()
+            .toByteArray();
+    // Each new assignment of slots turns the setting off again.
+    log.replaceAll(entry ->
+        entry.index() % 20 == 0
+            ? new CommittedEntry(
+                entry.index(), entry.term(), entry.stampMillis(), false, List.of(enable))
+            : entry);
+    replayed(log).liveThrough(seed, root, resources);
   }
 
   /**

@@ -24,6 +24,12 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** Limit of index entries processed per log entry. */
   private static final int SWEEP_LIMIT = 256;
 
+  /** The limit for a node's own entry with background expiry. Clients wait for one such sweep. */
+  private static final int BACKGROUND_SWEEP_LIMIT = 64;
+
+  /** With background expiry, this limit for a client's entry keeps single expiries prompt. */
+  private static final int CLIENT_SWEEP_LIMIT = 8;
+
   /**
    * Shortest interval at which expiry wakes an idle group. Between two wakes an expired record may
    * still be stored.
@@ -74,6 +80,16 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   /** Called after the entry's stamp has advanced the clock, before the sweep. */
   protected void begin(CommittedEntry entry) {}
+
+  /**
+   * Returns whether ticks remove most expired records. Each removal may read the disk, so after a
+   * mass expiry, a full sweep in every client's entry would stall the group until all records are
+   * gone. A client's entry then removes only a few records, and twice as many as it adds, which
+   * still keeps up. The answer must follow from the replicated state.
+   */
+  protected boolean hasBackgroundExpiry() {
+    return false;
+  }
 
   /** Handles a record whose entry in the expiry index is due. */
   protected abstract void sweep(ExpiryIndex.Due due);
@@ -139,14 +155,27 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private List<byte[]> applyEntry(CommittedEntry entry) {
     state.advanceClock(entry.stampMillis());
     begin(entry);
-    for (ExpiryIndex.Due due : expiry.due(state.clockMillis(), SWEEP_LIMIT)) {
-      sweep(due);
+    boolean sweepsAfterwards = hasBackgroundExpiry() && entry.fromClients();
+    if (sweepsAfterwards) {
+      sweepUpTo(CLIENT_SWEEP_LIMIT);
+    } else {
+      sweepUpTo(hasBackgroundExpiry() ? BACKGROUND_SWEEP_LIMIT : SWEEP_LIMIT);
     }
+    long additionsBefore = expiry.additions();
     List<byte[]> results = new ArrayList<>(entry.commands().size());
     for (byte[] command : entry.commands()) {
       results.add(execute(command, entry.fromClients()));
     }
+    if (sweepsAfterwards && expiry.additions() > additionsBefore) {
+      sweepUpTo((int) Math.min(SWEEP_LIMIT, 2 * (expiry.additions() - additionsBefore)));
+    }
     return results;
+  }
+
+  private void sweepUpTo(int records) {
+    for (ExpiryIndex.Due due : expiry.due(state.clockMillis(), records)) {
+      sweep(due);
+    }
   }
 
   @Override

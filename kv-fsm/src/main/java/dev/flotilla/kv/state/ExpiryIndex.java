@@ -23,6 +23,8 @@ public final class ExpiryIndex {
   /** Whether the floor is the time of an existing entry, or there are no entries. */
   private boolean floorExact;
 
+  private long additions;
+
   public ExpiryIndex(WriteBatch staged) {
     this.staged = staged;
   }
@@ -33,7 +35,13 @@ public final class ExpiryIndex {
     floorExact = false;
   }
 
+  /** Counts the calls of {@link #add} in this process. */
+  long additions() {
+    return additions;
+  }
+
   public void add(long atMillis, byte[] recordKey) {
+    additions++;
     staged.putNew(RecordKeys.expiry(atMillis, recordKey), EMPTY);
     if (atMillis <= floorMillis) {
       floorMillis = atMillis;

@@ -104,7 +104,8 @@ public final class NodeInstance {
       layout = cleanup.add(new LayoutFollower(config, self.name(), disk, stored));
       stored.ifPresent(state -> transport.refuse(RemovalCheck.removedIn(state)));
       CompletableFuture<Boolean> removedLater = askWhetherRemoved(folder, network);
-      StateMachines stateMachines = new StateMachines(self.id(), config.tuning(), shared, disk);
+      StateMachines stateMachines =
+          new StateMachines(self.id(), config.tuning(), shared, disk, folder.level()::level);
       HostedGroups groups = new HostedGroups(config, self, folder.incarnation(), stateMachines);
       List<ReplicaSpec> replicas = groups.atStart(layout);
       NodeEnvironment env =

@@ -23,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the state machines of a node's groups, on RocksDB, in the node's folder. */
@@ -39,11 +40,13 @@ final class StateMachines {
   private final MvccSettings namespaces;
   private final NodeResources shared;
   private final NioDisk disk;
+  private final IntSupplier level;
 
   /** The current state machine of each group. Opening one again replaces it. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
-  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk) {
+  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk, IntSupplier level) {
+    this.level = level;
     this.namespaces =
         MvccSettings.of(
             Settings.newBuilder()
@@ -66,7 +69,8 @@ final class StateMachines {
             case KV ->
                 new KvStateMachine(
                     engine(group, directory, KvStateMachine.SCANNED_PREFIX),
-                    new KvOptions(slots.epochOf(group.id()), slots.ranges(group.id()), settings),
+                    new KvOptions(
+                        slots.epochOf(group.id()), slots.ranges(group.id()), settings, level),
                     shared.caches().take(node, group),
                     shared.largeValues());
             case MVCC ->

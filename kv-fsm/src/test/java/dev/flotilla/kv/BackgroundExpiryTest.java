@@ -1,0 +1,67 @@
+package dev.flotilla.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.env.SimulatedDisk;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+final class BackgroundExpiryTest {
+  private static final int KEYS = 600;
+
+  private int level = Levels.V0_6;
+
+  @AutoClose
+  private final KvReplica replica =
+      new KvReplica(
+          new InMemoryEngine(new SimulatedDisk(), "state"),
+          new KvOptions(1, List.of(KvReplica.ALL_SLOTS), KvSettings.DEFAULT, () -> level));
+
+  private void wake() {
+    replica.applyRaw(false, replica.machine.wake().orElseThrow().command());
+  }
+
+  private void expireManyKeys() {
+    wake();
+    replica.applyEntry(
+        IntStream.range(0, KEYS)
+            .mapToObj(i -> Commands.putFor("k" + i, "v", 5_000))
+            .toArray(Command[]::new));
+    wake();
+    replica.waitMillis(5_000);
+  }
+
+  private long removedBy(Command newKey) {
+    long before = replica.machine.stats().keys();
+    replica.apply(newKey);
+    return before + 1 - replica.machine.stats().keys();
+  }
+
+  @Test
+  void aClientsEntryRemovesFewRecordsAndTicksRemoveTheRest() {
+    expireManyKeys();
+
+    assertThat(removedBy(Commands.put("lasting", "v"))).isEqualTo(8);
+    assertThat(removedBy(Commands.putFor("expiring", "v", 9_000))).isEqualTo(10);
+    for (int tick = 0; tick < 10; tick++) {
+      wake();
+    }
+    assertThat(replica.machine.stats().keys()).isEqualTo(2);
+  }
+
+  @Test
+  void belowLevel7EveryEntrySweepsAsInEarlierReleasesWhateverAClientAsks() {
+    level = Levels.V0_5;
+    expireManyKeys();
+    replica.apply(
+        Command.newBuilder().setTick(Tick.newBuilder().setBackgroundExpiry(true)).build());
+
+    assertThat(removedBy(Commands.put("lasting", "v"))).isEqualTo(256);
+  }
+}
