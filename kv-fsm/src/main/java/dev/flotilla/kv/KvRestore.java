@@ -148,7 +148,7 @@ public record KvRestore(
     writer.put(key, value.bytes());
   }
 
-  /** Counts a record that is written past the state, and passes on its index entries. */
+  /** Counts a record that is written directly to the engine, and passes on its index entries. */
   static void account(
       byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {
     RecordKind kind = RecordKind.of(key);

@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeEvents {
   static final int KEPT = 256;
 
-  /**
-   * The limit for deletions of databases, and that for prefixes, so neither evicts other events.
-   */
+  /** Flushes and prefix deletes each have this limit, so neither evicts other events. */
   static final int KEPT_DELETIONS = 24;
 
   private static final long NUMBERS_PER_MILLI = 1_000;

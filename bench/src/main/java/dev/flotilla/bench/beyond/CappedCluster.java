@@ -30,7 +30,7 @@ final class CappedCluster {
   private final Path folder;
   private final Path file;
 
-  /** Two for each process: HTTP, and then gRPC or the Redis port. */
+  /** Each process has two addresses: HTTP, and then gRPC or the Redis port. */
   private final List<String> addresses;
 
   /** The processes by their node's number. The thread that watches the disks reads them too. */

@@ -58,9 +58,10 @@ final class MaintenanceRun {
     phase("a backup", () -> cluster.command("backup", "create", backups.toString()));
     phase("a node is replaced", cluster::replaceNode);
     phase("a group is added", () -> cluster.command("groups", "add", "g4"));
-    // The disk's trend is judged by the last quarter of the run, which must follow the maintenance.
+    // The disk's trend is judged after the maintenance, whose peaks would hide steady growth.
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     Duration left = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
+    diskBytes.clear();
     phase("after", () -> Thread.sleep(left));
     load.close();
     cluster.command("verify");

@@ -126,23 +126,18 @@ final class MigrationSteps {
   /** Copies into a new cluster, and then back into the emptied Redis. */
   List<LiveTimes> copyInAndOut(int keys) throws IOException, InterruptedException {
     startCluster();
-    LiveTimes in = copyUnderWrites("import", "--to", redisPort, keys);
+    LiveTimes in = copyUnderWrites("import", redisPort, keys);
     timeRedis("flushall");
-    return List.of(in, copyUnderWrites("export", "--from", ownPort, keys));
+    return List.of(in, copyUnderWrites("export", ownPort, keys));
   }
 
-  private LiveTimes copyUnderWrites(String direction, String portOption, int sourcePort, int keys)
+  private LiveTimes copyUnderWrites(String direction, int sourcePort, int keys)
       throws IOException, InterruptedException {
     String name = direction + "-" + keys;
     long start = System.nanoTime();
     Process copy =
         processes.start(
-            name,
-            command(
-                direction,
-                "--redis=redis://127.0.0.1:" + redisPort,
-                portOption + "=redis://127.0.0.1:" + ownPort),
-            Map.of());
+            name, command(direction, "--redis=redis://127.0.0.1:" + redisPort), Map.of());
     try (BulkCommands writer = new BulkCommands(sourcePort)) {
       for (long steps = 0; !Files.readString(processes.log(name)).contains("press Ctrl-C"); ) {
         long due = (System.nanoTime() - start) / WRITE_INTERVAL.toNanos();

@@ -149,6 +149,13 @@ public final class CallFormat {
   }
 
   private static boolean hasUnknownFields(Object value) {
+    if (value instanceof Command op
+        && op.hasPut()
+        && !op.getPut().hasCondition()
+        && op.getPut().getEditsCount() == 0) {
+      // An import sends millions of these, and the general walk uses reflection.
+      return !op.getUnknownFields().isEmpty() || !op.getPut().getUnknownFields().isEmpty();
+    }
     if (value instanceof List<?> repeated) {
       return repeated.stream().anyMatch(CallFormat::hasUnknownFields);
     }

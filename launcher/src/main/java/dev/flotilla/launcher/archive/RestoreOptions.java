@@ -54,7 +54,7 @@ public final class RestoreOptions {
 
   @Option(
       names = "--partial",
-      description = "With RDB files: founds the cluster although keys are left out or come twice.")
+      description = "With RDB files: founds the cluster although keys are left out or duplicated.")
   private boolean partial;
 
   @Mixin private TargetOptions target = new TargetOptions();

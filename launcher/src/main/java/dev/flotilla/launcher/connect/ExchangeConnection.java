@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.connect;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.exchange.BalancerService;
 import dev.flotilla.client.exchange.Balancers;
@@ -13,6 +14,8 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.slot.Slots;
+import dev.flotilla.transfer.cluster.StoreConnection;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -27,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Sends requests that the public client has no words for, through the balancer. It connects at the
  * first one. Thread-safe.
  */
-public final class ExchangeConnection implements AutoCloseable {
+public final class ExchangeConnection implements StoreConnection, AutoCloseable {
   private record Open(
       Balancers balancers, ThreadTimer timer, ExecutorService loop, BalancerService service) {}
 
@@ -42,6 +45,7 @@ public final class ExchangeConnection implements AutoCloseable {
   }
 
   /** Completes normally, by the timeout or shortly after. */
+  @Override
   public synchronized CompletableFuture<KvAnswer> send(KvRequest request) {
     BalancerService service = service();
     return refusal == null
@@ -92,6 +96,17 @@ public final class ExchangeConnection implements AutoCloseable {
   /** Returns whether a watch also reports a change of only a key's expiry. */
   public synchronized boolean watchesExpiry() {
     return service().watchesExpiry();
+  }
+
+  @Override
+  public boolean combinesWrites() {
+    return false;
+  }
+
+  @Override
+  public synchronized int groupOf(ByteString key) {
+    BalancerService service = service();
+    return refusal == null ? service.slots().groupOf(Slots.of(key)) : 0;
   }
 
   private BalancerService service() {

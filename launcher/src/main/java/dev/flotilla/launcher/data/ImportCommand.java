@@ -17,10 +17,12 @@ import dev.flotilla.server.json.Json;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
+import dev.flotilla.transfer.cluster.StoreConnection;
 import dev.flotilla.transfer.cluster.StoreTarget;
 import dev.flotilla.transfer.file.InputFile;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonSource;
+import dev.flotilla.transfer.live.DirectWrites;
 import dev.flotilla.transfer.rdb.RdbSource;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -135,15 +137,7 @@ public final class ImportCommand implements Callable<Integer> {
         JsonSource.check(input, options.progress(terminal, "checked"));
         source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
       }
-      StoreTarget target =
-          new StoreTarget(
-              options.bulk(client),
-              exchange.level(),
-              ifAbsent,
-              System::currentTimeMillis,
-              new SplittableRandom(new SecureRandom().nextLong()),
-              ScratchFiles.ofSystem(),
-              report);
+      StoreTarget target = storeTarget(options.bulk(client), exchange.level(), report);
       Copier.copy(
           source,
           new CopyWarnings(options.client()).watchingQuotas(target, report),
@@ -183,10 +177,26 @@ public final class ImportCommand implements Callable<Integer> {
             given == null ? RedisPortUrl.of(options.cluster(), "--to") : given,
             options::sslContext,
             options.token());
-    if (given == null) {
-      new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem);
+    try (ExchangeConnection exchange = options.exchange()) {
+      // A port that --to names may be another cluster's.
+      if (given == null) {
+        new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem);
+        redis.useDirectWrites(
+            new DirectWrites(report -> storeTarget(exchange, exchange.level(), report)));
+      }
+      return redis.run(copy, target, terminal, options.json(), StopSignals::install);
     }
-    return redis.run(copy, target, terminal, options.json(), StopSignals::install);
+  }
+
+  private StoreTarget storeTarget(StoreConnection cluster, int level, CopyReport report) {
+    return new StoreTarget(
+        cluster,
+        level,
+        ifAbsent,
+        System::currentTimeMillis,
+        new SplittableRandom(new SecureRandom().nextLong()),
+        ScratchFiles.ofSystem(),
+        report);
   }
 
   private String defaultTarget() {

@@ -7,6 +7,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
+import dev.flotilla.transfer.live.DirectWrites;
 import dev.flotilla.transfer.live.RedisChanges;
 import dev.flotilla.transfer.live.RedisMigration;
 import dev.flotilla.transfer.live.RedisScope;
@@ -63,6 +64,13 @@ public final class RedisImport {
           "States that notify-keyspace-events has EA, for a Redis that refuses CONFIG GET.")
   private boolean notifies;
 
+  private @Nullable DirectWrites direct;
+
+  /** Offers a faster way into the cluster than its Redis port. */
+  public void useDirectWrites(DirectWrites writes) {
+    direct = writes;
+  }
+
   public boolean hasSource() {
     return url != null;
   }
@@ -105,7 +113,8 @@ public final class RedisImport {
         RedisScope scope =
             new RedisScope(named.address().database(), options.prefix(), part.slots());
         migration.add(
-            new ShardCopy(new RedisSource(source, scope), first, target.withOwnConnection(), host),
+            new ShardCopy(new RedisSource(source, scope), first, target.withOwnConnection(), host)
+                .withDirectWrites(direct),
             options.once() ? ChangeFeed.NONE : new RedisChanges(source, scope, notifies));
         if (!options.once()) {
           checkNotifications(source);

@@ -10,6 +10,7 @@ import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.transfer.CopyReport;
@@ -58,12 +59,33 @@ public final class BackupKeySource implements KeySource {
       if (stored == null) {
         return null;
       }
-      SourceKey key = stored.record().isLive(selection.atMillis) ? convert(stored) : null;
+      SourceKey key =
+          stored.record().isLive(selection.atMillis) && isWanted(stored, selection.prefix)
+              ? convert(stored)
+              : null;
       if (key != null) {
         return key;
       }
     }
     return new SourceItem.Library(libraries.remove());
+  }
+
+  /** Returns whether the backup has anything to copy under the prefix. */
+  public static boolean hasKeys(BackupKeys keys, ByteString prefix) {
+    BackupKeys.Cursor all = keys.scan(KeyInterval.ofPrefix(prefix));
+    for (BackupKeys.Key key = all.next(); key != null; key = all.next()) {
+      if (isWanted(key, prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Writing the port's internal keys would publish old messages again, and revert its settings. */
+  private static boolean isWanted(BackupKeys.Key key, ByteString prefix) {
+    return !RedisKeys.ROOT.startsWith(prefix)
+        || !RedisKeys.isInternal(key.name())
+        || key.name().equals(StoredLibraries.KEY);
   }
 
   /** Returns null if the key is left out, or holds the libraries. */
@@ -75,7 +97,9 @@ public final class BackupKeySource implements KeySource {
     if (expiry != 0 && selection.shiftTtl) {
       expiry += Math.max(0, nowMillis - selection.atMillis);
     }
-    if (expiry != 0 && expiry <= nowMillis) {
+    if (record.isTyped() && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
+      report.omit(SourceKey.describe(stored.name()), "it was being imported at that time");
+    } else if (expiry != 0 && expiry <= nowMillis) {
       report.countExpired();
     } else if (name.isEmpty()
         || name.size() > Math.max(stored.name().size(), RedisKeys.MAX_KEY_BYTES)) {

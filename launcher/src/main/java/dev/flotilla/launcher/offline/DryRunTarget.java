@@ -13,6 +13,7 @@ import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import dev.flotilla.transfer.cluster.StoreConnection;
+import dev.flotilla.transfer.cluster.StoredLibraries;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -74,7 +75,14 @@ public final class DryRunTarget implements KeyTarget {
 
   @Override
   public void writeLibrary(ByteString code) {
-    report.countLibrary();
+    try {
+      if (new StoredLibraries(cluster::call).hasNameOf(code)) {
+        report.note("exists already: " + StoredLibraries.describe(code));
+      }
+      report.countLibrary();
+    } catch (DumpException e) {
+      report.omit(StoredLibraries.describe(code), String.valueOf(e.getMessage()));
+    }
   }
 
   @Override

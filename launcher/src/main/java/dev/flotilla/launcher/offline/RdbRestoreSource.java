@@ -121,7 +121,7 @@ public final class RdbRestoreSource implements RestoreSource {
             },
             name ->
                 report.omit(
-                    "an earlier value of " + SourceKey.describe(name), "the key comes again"),
+                    "an earlier value of " + SourceKey.describe(name), "the key is duplicated"),
             founded,
             options,
             workspace,

@@ -22,7 +22,6 @@ import dev.flotilla.launcher.offline.CountingTarget;
 import dev.flotilla.launcher.offline.DryRunTarget;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.fsm.StateStorageException;
-import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.OneLine;
@@ -276,7 +275,7 @@ public final class UndeleteCommand implements Callable<Integer> {
               scope.from(), scope.into(), source.millis(), shiftTtl, asStored);
       try (BackupKeys keys =
           new BackupKeys(source.replay(work.workspace(), progress), work.workspace(), progress)) {
-        if (keys.scan(KeyInterval.ofPrefix(scope.from())).next() == null) {
+        if (!BackupKeySource.hasKeys(keys, scope.from())) {
           throw CommandFailure.notFound(
               "No key began with '%s' at %s.".formatted(prefix, time),
               "Give --to a time before the deletion. A prefix is plain text, and one of Redis's keys needs --database.");

@@ -12,6 +12,8 @@ import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.slot.Slots;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeySource;
@@ -32,6 +34,8 @@ final class BackupKeySourceTest {
   private final List<String> problems = new ArrayList<>();
   private final CopyReport report = new CopyReport("not copied", problems::add);
 
+  private String prefix = "a/";
+
   private static byte[] put(String key, long ttlMillis) {
     Command.Builder command = Command.newBuilder();
     command.getPutBuilder().setKey(ByteString.copyFromUtf8(key)).setTtlMillis(ttlMillis);
@@ -42,13 +46,22 @@ final class BackupKeySourceTest {
     Workspace workspace = Workspace.inMemory(new NioDisk(temp));
     Command.Builder assign = Command.newBuilder();
     assign.getAssignSlotsBuilder().setEpoch(1).addRangesBuilder().setTo(Slots.COUNT);
+    Command.Builder placeholder = Command.newBuilder();
+    placeholder
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8("redis/0/half"))
+        .setType(KeyType.LIST.stored())
+        .setValue(StoredCollection.IMPORT_PLACEHOLDER);
     List<byte[]> commands =
         List.of(
             assign.build().toByteArray(),
             put("a/", 0),
             put("a/before", 500),
             put("a/since", 1_500),
-            put("a/later", 9_000));
+            put("a/later", 9_000),
+            put("redis/0/k", 0),
+            put("redis/{pubsub}#0", 1_500),
+            placeholder.build().toByteArray());
     Map<String, Long> deadlines = new TreeMap<>();
     try (Replay group = new Replay(workspace, 1, "g1", GroupKind.GROUP_KIND_KV)) {
       group.apply(List.of(new CommittedEntry(1, 1, 1_000, commands)));
@@ -57,7 +70,7 @@ final class BackupKeySourceTest {
             new BackupKeySource(
                 keys,
                 new BackupKeySource.Selection(
-                    ByteString.copyFromUtf8("a/"),
+                    ByteString.copyFromUtf8(prefix),
                     ByteString.copyFromUtf8(into),
                     2_000,
                     shiftTtl,
@@ -89,5 +102,13 @@ final class BackupKeySourceTest {
   void aKeyThatWouldLoseItsWholeNameIsNamed() throws IOException {
     assertThat(deadlines("", false)).containsOnlyKeys("later");
     assertThat(problems).singleElement().asString().startsWith("not copied: a/:");
+  }
+
+  @Test
+  void oldMessagesAndUnfinishedImportsDoNotReturn() throws IOException {
+    prefix = "redis/";
+
+    assertThat(deadlines("redis/", true)).containsOnlyKeys("redis/0/k");
+    assertThat(problems).singleElement().asString().contains("half in database 0");
   }
 }

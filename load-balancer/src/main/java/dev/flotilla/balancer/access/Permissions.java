@@ -77,7 +77,7 @@ public final class Permissions {
     return writable.containsAll(keys);
   }
 
-  /** Whether the caller may delete writable keys by database, prefix or range. */
+  /** Returns whether the caller may delete writable keys by database, prefix or range. */
   public boolean mayMassDelete() {
     return mayMassDelete;
   }

@@ -379,9 +379,7 @@ public final class Permit implements AutoCloseable {
     return authorise(RequiredAccess.delete(keys, revealsKeys), audit().wants(true), true);
   }
 
-  /**
-   * Like {@link #decideDelete} for the first step of a delete by prefix, which is always audited.
-   */
+  /** Authorizes and audits the first step of a delete by prefix. */
   public KvAnswer.@Nullable Failed beginDelete(KeyInterval keys, boolean revealsKeys) {
     KvAnswer.Failed refused = decideDelete(keys, revealsKeys);
     return refused != null || audit().massDeletion(caller, MassDeletions.ofPrefix(keys))

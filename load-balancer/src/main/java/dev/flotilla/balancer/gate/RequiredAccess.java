@@ -49,7 +49,10 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
         .toList();
   }
 
-  /** Whether any branch has a range delete. Unlike {@link #deletedRanges}, this copies no keys. */
+  /**
+   * Returns whether any branch has a range delete. Unlike {@link #deletedRanges}, this copies no
+   * keys.
+   */
   static boolean hasRangeDelete(TxnRequest txn) {
     return hasRangeDelete(txn.getSuccessList()) || hasRangeDelete(txn.getFailureList());
   }

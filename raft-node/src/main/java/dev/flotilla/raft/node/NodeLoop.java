@@ -372,7 +372,7 @@ public final class NodeLoop {
     replicas.values().forEach(replica -> replica.compaction.yieldToLimit(size - limit));
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
-      replica(holder.get()).compaction.startNow();
+      replica(holder.get()).compaction.startNow(size > limit);
     }
   }
 

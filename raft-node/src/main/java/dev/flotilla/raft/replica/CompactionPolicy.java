@@ -125,7 +125,7 @@ final class CompactionPolicy {
    * Returns whether the last compaction was forced and still waits for a follower's snapshot.
    * Another flush would then free nothing.
    */
-  boolean isForcedCutPending(GroupLog log) {
+  boolean isForcedCompactionPending(GroupLog log) {
     return forced && log.base().index() < requestedIndex;
   }
 

@@ -16,6 +16,9 @@ public final class ReplicaCompaction {
   private final ApplyQueue applyQueue;
   private final CompactionPolicy policy;
 
+  /** True if the log's limit has forced the last compaction, and not merely a quiet node. */
+  private boolean wasOverLimit;
+
   ReplicaCompaction(
       ReplicaContext context, Replica replica, GroupLog stored, ApplyQueue applyQueue) {
     this.context = context;
@@ -40,11 +43,12 @@ public final class ReplicaCompaction {
         CompactionPolicy.transferNanos(stateBytes, context.options.snapshots().bytesPerSecond());
     // A follower gets no room that writes may soon need.
     boolean hasSpace = !context.disk.isLow(context.nowNanos);
+    boolean isLarge = stateBytes > context.options.limits().maxWalBytes();
     return new Input.Compact(
         policy.end(index, stored, archived()),
         hasSpace ? transferNanos : 0,
-        hasSpace && !policy.isForced(),
-        stateBytes > context.options.limits().maxWalBytes());
+        hasSpace && (!policy.isForced() || (isLarge && !wasOverLimit)),
+        isLarge);
   }
 
   void failed(String reason) {
@@ -63,16 +67,19 @@ public final class ReplicaCompaction {
 
   public void startIfDue() {
     if (policy.isDue(context.nowNanos)) {
-      start(false);
+      start(false, false);
     }
   }
 
   /** The node's log is too large, and this group holds the oldest segment (H53). */
-  public void startNow() {
+  public void startNow(boolean isOverLimit) {
     // On a disk that runs low, the next compaction stops waiting for the follower.
-    boolean waits = policy.isForcedCutPending(stored) && !context.disk.isLow(context.nowNanos);
+    boolean waits =
+        (wasOverLimit || !isOverLimit)
+            && policy.isForcedCompactionPending(stored)
+            && !context.disk.isLow(context.nowNanos);
     if (!waits && policy.keptAfter(archived()) > stored.base().index()) {
-      start(true);
+      start(true, isOverLimit);
     }
   }
 
@@ -80,7 +87,7 @@ public final class ReplicaCompaction {
   public void startPastSnapshot() {
     long applied = applyQueue.applied().index();
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
-      startNow();
+      startNow(false);
     }
   }
 
@@ -101,8 +108,9 @@ public final class ReplicaCompaction {
     }
   }
 
-  private void start(boolean force) {
+  private void start(boolean force, boolean isOverLimit) {
     if (replica.failure() == null && policy.mayFlush(context.nowNanos)) {
+      wasOverLimit = isOverLimit;
       policy.begin(force);
       context.applier.submit(new ApplierWork.Flush(replica.group, force));
     }

@@ -139,7 +139,7 @@ final class MethodAccess implements ServerInterceptor {
     return identities.isEmpty() ? address : identities.getFirst() + " " + address;
   }
 
-  /** Like {@link #caller}, but without the port, so all connections of a program have one name. */
+  /** Names the caller without the port, so all connections of a program have one name. */
   static String callerWithoutPort() {
     Attributes call = CallAttributes.current();
     String host =

@@ -153,6 +153,7 @@ final class SnapshotFlowTest {
       cluster.nodes.get(leader).machines.get(GROUP).size = new StateMachine.Size(1, 1L << 30);
       cluster.kill(follower);
       overwrite(cluster, 300);
+      cluster.run(65_000); // a quiet node trims its log early
 
       cluster.start(follower);
       cluster.awaitEqualStates(GROUP);

@@ -47,7 +47,7 @@ public interface KeyRights {
     return true;
   }
 
-  /** Whether the caller may flush the databases and libraries that it may write. */
+  /** Returns whether the caller may flush the databases and libraries that it may write. */
   default boolean mayMassDelete() {
     return true;
   }

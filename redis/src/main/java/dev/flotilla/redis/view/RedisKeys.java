@@ -41,6 +41,11 @@ public final class RedisKeys {
     return -1;
   }
 
+  /** Returns whether the port keeps its own state in this key, such as messages or functions. */
+  public static boolean isInternal(ByteString stored) {
+    return stored.startsWith(ROOT) && !ALL_DATABASES.contains(stored);
+  }
+
   /** The name under which a key is stored. */
   public static ByteString of(int database, ByteString key) {
     return DATABASES[database].concat(key);

@@ -51,4 +51,9 @@ public final class StoredLibraries {
           return true;
         });
   }
+
+  public boolean hasNameOf(ByteString source) {
+    return RemoteSteps.run(
+        cluster, stamps, KEY, view -> FunctionLibraries.hasNamesake(view, KEY, source));
+  }
 }

@@ -306,11 +306,12 @@ final class ChangeReplicator implements AutoCloseable {
     }
 
     @Override
-    public boolean advanced(int keys) throws InterruptedException {
+    public boolean advanced(int sourceKeys, int targetKeys) throws InterruptedException {
       if (dirty.size() > Findings.MAX_REMEMBERED) {
         repair(false);
       }
-      return between.advanced(keys) && (state == State.VERIFYING || whyUnverifiable().isPresent());
+      return between.advanced(sourceKeys, targetKeys)
+          && (state == State.VERIFYING || whyUnverifiable().isPresent());
     }
 
     @Override

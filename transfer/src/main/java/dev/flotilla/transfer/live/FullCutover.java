@@ -82,7 +82,7 @@ final class FullCutover {
 
   private void compareAll() throws InterruptedException {
     List.of(found, before, after).forEach(List::clear);
-    PassProgress progress = new PassProgress(host.progress("compared"), shards);
+    PassProgress progress = new PassProgress(host.progress("compared"), shards, true);
     List<KeyspacePass> passes = new ArrayList<>();
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
@@ -94,8 +94,8 @@ final class FullCutover {
           .getLast()
           .compareAll(
               before.getLast(),
-              keys -> {
-                progress.advance(keys);
+              (sourceKeys, targetKeys) -> {
+                progress.advance(sourceKeys, targetKeys);
                 return true;
               });
     }

@@ -13,8 +13,8 @@ import java.util.Map;
 final class KeyspacePass {
   /** The caller's work during a pass. */
   interface Observer {
-    /** Is called after each batch with its number of source keys. Returns whether to go on. */
-    boolean advanced(int keys) throws InterruptedException;
+    /** Is called after each batch of either side. Returns whether to go on. */
+    boolean advanced(int sourceKeys, int targetKeys) throws InterruptedException;
 
     /** Returns true to take over keys that differ. Otherwise the pass copies them again at once. */
     default boolean takesOver(int database, List<ByteString> differing) {
@@ -44,8 +44,8 @@ final class KeyspacePass {
           copy.source.server,
           database,
           keys -> {
-            count(database, keys, copy.write(database, keys), before);
-            return observer.advanced(keys.size());
+            count(database, keys, copy.writeFirst(database, keys), before);
+            return observer.advanced(keys.size(), 0);
           });
     }
   }
@@ -71,7 +71,7 @@ final class KeyspacePass {
                         ? Map.of()
                         : repair(database, differing),
                     before);
-                return observer.advanced(keys.size());
+                return observer.advanced(keys.size(), 0);
               });
       if (seen < 0) {
         return false;
@@ -91,7 +91,7 @@ final class KeyspacePass {
           keys -> {
             // The source may refuse to select a database that it does not use.
             handleExtras(database, used.contains(database) ? absentInSource(database, keys) : keys);
-            return observer.advanced(0);
+            return observer.advanced(0, keys.size());
           };
       if (copy.scan(copy.target.server(), database, extras) < 0) {
         return false;

@@ -8,13 +8,18 @@ import java.util.Set;
 
 /** The progress of a pass over all shards, measured against the source's number of keys. */
 final class PassProgress {
+  /** Looking for keys that only the target has costs about this share of comparing as many. */
+  private static final double TARGET_SCAN_COST = 0.4;
+
   private final CopyProgress progress;
-  private final long expectedKeys;
+  private final double expectedWork;
+  private double work;
   private long keys;
 
-  PassProgress(CopyProgress progress, List<ChangeReplicator> shards) throws InterruptedException {
+  PassProgress(CopyProgress progress, List<ChangeReplicator> shards, boolean scansTarget)
+      throws InterruptedException {
     this.progress = progress;
-    this.expectedKeys = countKeys(shards);
+    this.expectedWork = countKeys(shards) * (scansTarget ? 1 + TARGET_SCAN_COST : 1);
   }
 
   /** Counts the keys of the copied databases, whatever their prefix. */
@@ -30,8 +35,9 @@ final class PassProgress {
     return keys;
   }
 
-  void advance(int count) {
-    keys += count;
-    progress.update(keys, expectedKeys == 0 ? 0 : (double) keys / expectedKeys);
+  void advance(int sourceKeys, int targetKeys) {
+    keys += sourceKeys;
+    work += sourceKeys + TARGET_SCAN_COST * targetKeys;
+    progress.update(keys, expectedWork == 0 ? 0 : work / expectedWork);
   }
 }

@@ -126,12 +126,12 @@ public final class RedisMigration implements AutoCloseable {
 
   private long copyAll() throws InterruptedException {
     Findings found = new Findings(settings.once() ? (_, _) -> {} : report::announce);
-    PassProgress progress = new PassProgress(host.progress("copied"), shards);
+    PassProgress progress = new PassProgress(host.progress("copied"), shards, false);
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
       new KeyspacePass(copy, found, false)
-          .copyAll(keys -> {
-            progress.advance(keys);
+          .copyAll((sourceKeys, targetKeys) -> {
+            progress.advance(sourceKeys, targetKeys);
             if (!settings.once()) {
               loop.replicateIfDue();
             }

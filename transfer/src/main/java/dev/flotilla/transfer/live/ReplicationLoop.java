@@ -91,10 +91,10 @@ final class ReplicationLoop {
       host.prompt("Verifying all keys. Let the writers run.");
     }
     List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
-    PassProgress progress = new PassProgress(host.progress("compared"), due);
+    PassProgress progress = new PassProgress(host.progress("compared"), due, true);
     for (ChangeReplicator shard : due) {
-      shard.compareAll(keys -> {
-        progress.advance(keys);
+      shard.compareAll((sourceKeys, targetKeys) -> {
+        progress.advance(sourceKeys, targetKeys);
         replicateIfDue();
         // After an early stop, finishing this pass is still the shortest way, if it can count.
         return !isStopped.getAsBoolean() || whyUnverifiable().isEmpty();

@@ -21,6 +21,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies and compares batches of keys between two servers, and retries through outages. It only
@@ -56,6 +57,7 @@ public final class ShardCopy implements AutoCloseable {
   private final MigrationHost host;
   private BiConsumer<Integer, RespKey> readKeys = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
+  private @Nullable DirectWrites direct;
   private long outages;
   private boolean hasSeenOtherPrefix;
 
@@ -72,6 +74,28 @@ public final class ShardCopy implements AutoCloseable {
     this.first = first;
     this.atScanStart = first;
     this.host = host;
+  }
+
+  /** Makes the first copy bypass this cluster's Redis port; null for none. */
+  public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
+    direct = writes;
+    return this;
+  }
+
+  /** Writes keys of the first copy. Later writes must use the port, whose tracking skips them. */
+  Map<ByteString, String> writeFirst(int database, List<ByteString> keys)
+      throws InterruptedException {
+    DirectWrites fast = direct;
+    List<ByteString> rest =
+        fast == null || database >= target.databases()
+            ? keys
+            : retrying(() ->
+                    fast.write(
+                        database, open(database, keys, targetClock()), target.maxValueBytes()))
+                .stream()
+                .map(RespKey::name)
+                .toList();
+    return rest.isEmpty() ? Map.of() : write(database, rest);
   }
 
   /** Tells the listener of each key that is read at the source from now on. */

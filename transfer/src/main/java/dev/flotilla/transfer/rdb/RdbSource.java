@@ -26,7 +26,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the keys and functions of an RDB file. It skips expired keys, and names what cannot come.
+ * Reads the keys and functions of an RDB file. It skips expired keys, and names what cannot be
+ * imported.
  */
 public final class RdbSource implements KeySource {
   /** No cluster takes larger values. A consumer group may have a third of the heap. */

@@ -67,9 +67,8 @@ public final class RdbTarget implements KeyTarget {
   }
 
   private void leaveOut(SourceKey key) {
-    boolean isInternal =
-        key.name().startsWith(RedisKeys.ROOT) && !RedisKeys.ALL_DATABASES.contains(key.name());
-    if (!isInternal && ++others <= MAX_NAMED_OTHERS) {
+
+    if (!RedisKeys.isInternal(key.name()) && ++others <= MAX_NAMED_OTHERS) {
       report.note("left out: " + shown(key));
     }
   }

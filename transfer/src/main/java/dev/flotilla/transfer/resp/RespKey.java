@@ -244,7 +244,11 @@ public final class RespKey {
   /** Reads all elements. A stream's groups come first, as {@link RespTarget} needs them. */
   public void read(Consumer<Element> elements) {
     readGroups(elements);
-    readPages(ElementPage.START, elements);
+    boolean[] isEmpty = {true};
+    readPages(ElementPage.START, elements.andThen(_ -> isEmpty[0] = false));
+    if (isEmpty[0] && type != KeyType.STREAM) {
+      type = null; // the key was deleted after its type was read
+    }
   }
 
   void readGroups(Consumer<Element> elements) {

@@ -72,13 +72,8 @@ public final class RespTarget implements KeyTarget {
     isEmpty = true;
     if (key.type() == KeyType.STRING) {
       key.value()
-          .read(string -> {
-            isEmpty = false;
-            writer.setString(name, ((Element.Value) string).value(), key.expiresAtMillis());
-          });
-      if (isEmpty) {
-        writer.send(name, "DEL", name);
-      }
+          .read(string ->
+              writer.setString(name, ((Element.Value) string).value(), key.expiresAtMillis()));
       return;
     }
     groups.clear();
