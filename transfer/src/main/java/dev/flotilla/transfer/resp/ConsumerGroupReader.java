@@ -8,7 +8,7 @@ import static dev.flotilla.transfer.resp.RedisReplies.text;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.TreeStream;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -71,7 +71,7 @@ final class ConsumerGroupReader {
     for (String from = "-"; from != null; ) {
       List<? extends Reply> entries = list("XPENDING", key, group, from, "+", PAGE);
       long now = clockMillis.getAsLong();
-      Id id = Id.MIN;
+      TreeStream.Id id = TreeStream.Id.MIN;
       for (Reply entry : entries) {
         id = RedisReplies.streamId(item(entry, 0));
         ByteString owner =

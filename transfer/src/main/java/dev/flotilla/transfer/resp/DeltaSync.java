@@ -2,7 +2,7 @@ package dev.flotilla.transfer.resp;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -96,7 +96,7 @@ public final class DeltaSync {
       writer.send(name, "PERSIST", name);
     }
     writer.expire(name, original.expiresAtMillis());
-    Id oldest = copy.stream().firstId();
+    TreeStream.Id oldest = copy.stream().firstId();
     Consumer<Element> write =
         element -> {
           long hash = hash(element);
@@ -117,7 +117,7 @@ public final class DeltaSync {
     original.readGroups(write);
     if (setsHeader) {
       // Trimming comes last, because only an entry that exists can become pending.
-      Id first = original.stream().firstId();
+      TreeStream.Id first = original.stream().firstId();
       writer.send(
           name, "XTRIM", name, first == null ? "MAXLEN" : "MINID", first == null ? "0" : first);
     }
@@ -143,7 +143,7 @@ public final class DeltaSync {
     }
     // XDEL raises the highest deleted id, which XSETID cannot reset. An entry above the
     // source's highest was trimmed during the read, and goes with that change.
-    Id maxDeleted = original.stream().header().maxDeletedId();
+    TreeStream.Id maxDeleted = original.stream().header().maxDeletedId();
     boolean leavesEntries =
         original.stream().header().entriesAdded() >= 0
             && surplus.removeIf(element ->

@@ -5,7 +5,7 @@ import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.view.KeyType;
 import java.util.Arrays;
 
@@ -67,7 +67,7 @@ final class ElementHashes {
     }
   }
 
-  private static void put(HashStream64 hash, char kind, Id id) {
+  private static void put(HashStream64 hash, char kind, TreeStream.Id id) {
     hash.putChar(kind).putLong(id.millis()).putLong(id.sequence());
   }
 

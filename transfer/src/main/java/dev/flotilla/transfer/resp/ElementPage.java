@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Floats;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,8 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   static final String START = "0";
 
   /** A stream is read up to {@code lastId}, so that its entries fit its counters while it grows. */
-  static List<ByteString> request(KeyType type, ByteString key, String from, int count, Id lastId) {
+  static List<ByteString> request(
+      KeyType type, ByteString key, String from, int count, TreeStream.Id lastId) {
     return switch (type) {
       case STRING, UNKNOWN -> command("GET", key);
       case LIST -> command("LRANGE", key, from, Long.parseLong(from) + count - 1);
@@ -84,7 +85,7 @@ record ElementPage(List<Element> elements, @Nullable String next) {
 
   private static ElementPage entries(Reply reply, int count) {
     List<Element> entries = new ArrayList<>();
-    Id last = Id.MIN;
+    TreeStream.Id last = TreeStream.Id.MIN;
     for (Reply entry : RedisReplies.items(reply)) {
       last = RedisReplies.streamId(item(entry, 0));
       entries.add(new Element.Entry(last, pairs(item(entry, 1), Element.Field::new)));
@@ -95,7 +96,7 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   /**
    * Returns the next id, because Redis before 6.2 has no exclusive ranges; null after the highest.
    */
-  static @Nullable String after(Id id) {
-    return id.equals(Id.MAX) ? null : id.next().toString();
+  static @Nullable String after(TreeStream.Id id) {
+    return id.equals(TreeStream.Id.MAX) ? null : id.next().toString();
   }
 }

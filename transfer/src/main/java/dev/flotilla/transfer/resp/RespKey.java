@@ -288,7 +288,7 @@ public final class RespKey {
   /** Reads both keys, and returns whether they have the same type, expiry and elements. */
   public boolean matches(RespKey copy) {
     boolean isSame =
-        type == null || copy.type == null
+        (type == null || copy.type == null)
             ? isGoneOrAboutTo() && copy.isGoneOrAboutTo()
             : matchesMetadata(copy) && digest() == copy.digest();
     return isSame && problem == null && copy.problem == null;

@@ -5,7 +5,7 @@ import static dev.flotilla.transfer.resp.RedisReplies.item;
 
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.stream.StreamHeader;
-import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.tree.TreeStream;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param header its {@code entriesAdded} is negative before Redis 7.0, which has no counters
  * @param firstId null if the stream has no entries
  */
-record StreamSummary(StreamHeader header, long length, @Nullable Id firstId, boolean hasGroups) {
+record StreamSummary(
+    StreamHeader header, long length, TreeStream.@Nullable Id firstId, boolean hasGroups) {
   static final StreamSummary NONE =
-      new StreamSummary(new StreamHeader(Id.MIN, -1, Id.MIN), 0, null, false);
+      new StreamSummary(new StreamHeader(TreeStream.Id.MIN, -1, TreeStream.Id.MIN), 0, null, false);
 
   static StreamSummary of(Reply reply) {
     Map<String, Reply> fields = RedisReplies.fields(reply);
