@@ -2,9 +2,9 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.RawClient;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.RawClient;
 import dev.flotilla.range.KeyInterval;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.RawClient;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.RawClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

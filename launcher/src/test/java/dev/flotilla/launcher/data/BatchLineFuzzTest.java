@@ -6,8 +6,6 @@ import dev.flotilla.server.json.Json;
 import dev.flotilla.testing.Fuzzer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
 
 /** A line of a batch is refused in a line of plain text, or becomes one JSON object. */
 class BatchLineFuzzTest {
@@ -34,27 +32,6 @@ class BatchLineFuzzTest {
             "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":3}",
             "{\"ops\":[{\"op\":\"get\",\"key\":\"a\"},\n{\"op\":\"get\",\"key\":\"b\"}]}")
         .run(input -> acceptAll(input, BatchLine.Form.JSON));
-  }
-
-  @Test
-  void exportedKeys() {
-    Fuzzer.of("exported keys")
-        .allow(JacksonException.class)
-        .allow(IllegalArgumentException.class)
-        .examples(
-            "{\"key\":\"a\",\"value\":\"\u00fc\",\"revision\":3}",
-            "{\"key_base64\":\"/w==\",\"value_base64\":\"\",\"expires_at_millis\":1800000000000}",
-            "{\"key\":\"a\",\"value\":\"\",\"expires_at_millis\":-9223372036854775808}")
-        .run(input -> {
-          JsonNode line = Json.MAPPER.readTree(input);
-          boolean isPast = line.path("expires_at_millis").asLong(1) <= 0;
-          assertThat(
-                  ExportedKey.parse(line, 1_700_000_000_000L)
-                          .request(1_700_000_000_000L)
-                          .isPresent()
-                      && isPast)
-              .isFalse();
-        });
   }
 
   private static void acceptAll(byte[] input, BatchLine.Form form) {

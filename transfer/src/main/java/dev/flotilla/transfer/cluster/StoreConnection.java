@@ -2,9 +2,9 @@ package dev.flotilla.transfer.cluster;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
-import dev.flotilla.client.routing.RawClient;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.RawClient;
 import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

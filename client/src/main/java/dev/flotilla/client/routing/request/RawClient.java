@@ -1,8 +1,6 @@
-package dev.flotilla.client.routing;
+package dev.flotilla.client.routing.request;
 
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvRequest;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
