@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Writes the first copy of an import as a file's keys are written. Through the Redis port, each
+ * Writes the bulk of a live import as a file's keys are written. Through the Redis port, each
  * pipeline would be a two-phase commit over all groups. This is only a fast path: whatever it
  * cannot write goes through the port, which then names the cause.
  */

@@ -128,6 +128,7 @@ final class DirtyKeys {
             copy.write(
                 database,
                 names,
+                verifies,
                 key -> {
                   if (key.hasGroups() || key.size() > SMALL_ELEMENTS) {
                     large.add(key.name());
@@ -180,7 +181,7 @@ final class DirtyKeys {
     rewrittenKeys += result == DeltaSync.Result.WAS_EQUAL ? 0 : 1;
     boolean isEqual = result != DeltaSync.Result.DIFFERS;
     if (result == DeltaSync.Result.FAILED) {
-      problems.putAll(copy.write(key.database(), List.of(key.name())));
+      problems.putAll(copy.write(key.database(), List.of(key.name()), verifies));
       isEqual = !verifies || copy.differing(key.database(), List.of(key.name())).isEmpty();
     }
     long end = nanoTime.getAsLong();

@@ -44,7 +44,7 @@ final class KeyspacePass {
           copy.source.server,
           database,
           keys -> {
-            count(database, keys, copy.writeFirst(database, keys), before);
+            count(database, keys, copy.write(database, keys, false), before);
             return observer.advanced(keys.size(), 0);
           });
     }
@@ -119,7 +119,7 @@ final class KeyspacePass {
   /** Returns why keys still differ. */
   private Map<ByteString, String> repair(int database, List<ByteString> keys)
       throws InterruptedException {
-    Map<ByteString, String> problems = new LinkedHashMap<>(copy.write(database, keys));
+    Map<ByteString, String> problems = new LinkedHashMap<>(copy.write(database, keys, false));
     List<ByteString> written = keys.stream().filter(key -> !problems.containsKey(key)).toList();
     if (!written.isEmpty() && !copy.isReplaced()) {
       List<ByteString> still = copy.differing(database, written);

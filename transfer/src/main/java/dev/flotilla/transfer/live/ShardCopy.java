@@ -76,26 +76,10 @@ public final class ShardCopy implements AutoCloseable {
     this.host = host;
   }
 
-  /** Makes the first copy bypass this cluster's Redis port; null for none. */
+  /** Lets untracked writes bypass this cluster's Redis port; null for none. */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     direct = writes;
     return this;
-  }
-
-  /** Writes keys of the first copy. Later writes must use the port, whose tracking skips them. */
-  Map<ByteString, String> writeFirst(int database, List<ByteString> keys)
-      throws InterruptedException {
-    DirectWrites fast = direct;
-    List<ByteString> rest =
-        fast == null || database >= target.databases()
-            ? keys
-            : retrying(() ->
-                    fast.write(
-                        database, open(database, keys, targetClock()), target.maxValueBytes()))
-                .stream()
-                .map(RespKey::name)
-                .toList();
-    return rest.isEmpty() ? Map.of() : write(database, rest);
   }
 
   /** Tells the listener of each key that is read at the source from now on. */
@@ -147,14 +131,17 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /** Makes keys what they are in the source, which may lack them. Returns why some are not. */
-  Map<ByteString, String> write(int database, List<ByteString> keys) throws InterruptedException {
-    return write(database, keys, _ -> false);
+  Map<ByteString, String> write(int database, List<ByteString> keys, boolean isTracked)
+      throws InterruptedException {
+    return write(database, keys, isTracked, _ -> false);
   }
 
   /**
+   * @param isTracked whether the writes must use the port, so that client tracking skips them
    * @param setsAside selects keys that the caller writes in another way
    */
-  Map<ByteString, String> write(int database, List<ByteString> keys, Predicate<RespKey> setsAside)
+  Map<ByteString, String> write(
+      int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> setsAside)
       throws InterruptedException {
     return retrying(() -> {
       TargetClock clock = targetClock();
@@ -170,7 +157,9 @@ public final class ShardCopy implements AutoCloseable {
         read.removeIf(RespKey::isAbsent);
       }
       read.removeIf(setsAside);
-      return RespTarget.copy(database, read, writer(database, clock));
+      List<RespKey> rest =
+          isTracked || direct == null ? read : direct.write(database, read, target.maxValueBytes());
+      return RespTarget.copy(database, rest, writer(database, clock));
     });
   }
 
