@@ -133,14 +133,15 @@ final class TargetSpellingTest {
   }
 
   @Test
-  void aRestoreNamesAFileOfAnotherKind() throws IOException {
+  void aRestoreNamesADamagedRdbFile() throws IOException {
     Path dump =
         Files.writeString(temp.resolve("dump.rdb"), "REDIS0011\u00fa", StandardCharsets.ISO_8859_1);
     CommandRun run = new CommandRun();
 
-    assertThat(run.run("restore", "--describe", dump.toString())).isEqualTo(ExitCode.FAILED);
+    assertThat(run.run("restore", "--describe", "--read-data", dump.toString()))
+        .isEqualTo(ExitCode.FAILED);
 
-    assertThat(run.err()).contains("RDB", "flotilla import reads").doesNotContain("etcd");
+    assertThat(run.err()).contains("RDB", "cut off").doesNotContain("etcd");
   }
 
   @Test
