@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 
 /**
  * Extends a cut by the sharded writes up to a time, so that an undelete also finds the keys of the
@@ -86,7 +85,7 @@ final class RollForward {
   /** Describes the sharded groups as if they had checkpoints at the cut. */
   private static List<GroupBackup> startsAt(RestorePoint cut, RestorePoint next)
       throws ArchiveException {
-    if (!new TreeSet<>(cut.groups()).equals(new TreeSet<>(next.groups()))) {
+    if (!cut.groups().containsAll(next.groups()) || !next.groups().containsAll(cut.groups())) {
       throw ArchiveException.refused("a group was added or removed then");
     }
     return cut.groups().stream()
