@@ -110,7 +110,7 @@ public final class ExportCommand implements Callable<Integer> {
     if (report.failed() > 0) {
       throw CommandFailure.failed(
           "%,d keys are missing, or are not of one instant.".formatted(report.failed()),
-          "The file can be loaded all the same. For an exact one, stop the writers and export again.");
+          "The file can still be loaded. For an exact one, stop the writers and export again.");
     }
     return ExitCode.DONE;
   }

@@ -159,7 +159,7 @@ public final class RdbRestoreSource implements RestoreSource {
     if (report.failed() > 0 && !partial) {
       throw new RestoreRefusedException(
           "%,d of the keys and libraries cannot be imported as they are".formatted(report.failed()),
-          "flotilla restore --dry-run names them too. To found the cluster all the same, add --partial.");
+          "flotilla restore --dry-run names them too. To found the cluster anyway, add --partial.");
     }
   }
 
