@@ -161,3 +161,24 @@ tests:
                 After the last collection 90% of the old generation of balancer:8080 (flotilla-balancer) was in use.
                 When it is full, the process ends.
               runbook_url: docs/operate/runbook.md#flotillaheapnearlyfull
+
+  - name: a balancer is cut off from the nodes for five minutes
+    interval: 1m
+    input_series:
+      - series: flotilla_balancer_member_up{job="flotilla-balancer", instance="b1:8080", balancer="b2"}
+        values: 1 0+0x4 1+0x4
+      - series: flotilla_balancer_member_up{job="flotilla-balancer", instance="b2:8080", balancer="b2"}
+        values: 1+0x10
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: FlotillaBalancerMissing
+      - eval_time: 4m
+        alertname: FlotillaBalancerMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, balancer: b2}
+            exp_annotations:
+              summary: The balancer b2 is down.
+              description: b2 has not renewed its lease, and was not stopped on purpose (flotilla_balancer_member_up is 0).
+              runbook_url: docs/operate/runbook.md#flotillabalancermissing
+      - eval_time: 8m
+        alertname: FlotillaBalancerMissing

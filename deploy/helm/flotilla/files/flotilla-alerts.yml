@@ -515,6 +515,18 @@ groups:
             another balancer cannot connect.
           runbook_url: docs/operate/runbook.md#flotillabalancerdown
 
+      # The live balancers report the others, also those that Prometheus does not scrape. One that is cut off reports itself as up.
+      - alert: FlotillaBalancerMissing
+        expr: min by (balancer) (flotilla_balancer_member_up) == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The balancer {{ $labels.balancer }} is down.
+          description: >-
+            {{ $labels.balancer }} has not renewed its lease, and was not stopped on purpose (flotilla_balancer_member_up is {{ $value }}).
+          runbook_url: docs/operate/runbook.md#flotillabalancermissing
+
       # The service of a backup target has no metrics of its own; the nodes report for it.
       - alert: FlotillaTaskFailing
         expr: |

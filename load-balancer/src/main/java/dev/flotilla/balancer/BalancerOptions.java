@@ -10,6 +10,7 @@ import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.control.v1.BalancerRecord;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The settings of a balancer.
  *
  * @param cluster one current member per group is enough; the balancer discovers the others
+ * @param self the name and the addresses that the balancer registers
  * @param http its credentials are also used for connections to nodes, and closed with the balancer
  * @param etcd the ports for etcd's clients, one for each namespace
  * @param redis the port for Redis's clients; null = none
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BalancerOptions(
     Layout cluster,
+    BalancerRecord self,
     HttpOptions http,
     List<EtcdOptions> etcd,
     @Nullable RedisOptions redis,

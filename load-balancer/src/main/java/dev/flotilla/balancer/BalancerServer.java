@@ -40,6 +40,7 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
@@ -182,9 +183,21 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(admin::close);
     GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
     closers.push(heartbeats::close);
-    new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT).start();
+    BalancerHeartbeats links =
+        new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT);
+    links.start();
     AuditTrail audit = audit(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
+    BalancerMembership membership =
+        meta.map(store ->
+                new BalancerMembership(
+                    store,
+                    options.self(),
+                    () -> router.layout().level(),
+                    links::reachesMajority,
+                    environment,
+                    System::currentTimeMillis))
+            .orElse(null);
     ClusterLoad load = load(router, meta, network, closers);
     LoadMetrics.register(load, router::layout, registry.getPrometheusRegistry());
     ClusterWatch watch =
@@ -235,6 +248,7 @@ public final class BalancerServer implements AutoCloseable {
                     new ClusterOperations(
                         StateStore.in(store), new AdminNodeCalls(admin), System::currentTimeMillis))
                 .orElse(null),
+            membership,
             options.localNodes(),
             options.version(),
             options.grafana(),
@@ -283,13 +297,18 @@ public final class BalancerServer implements AutoCloseable {
               load,
               options.version(),
               watch::keys,
-              quotas);
+              quotas,
+              membership);
       closers.push(
           RedisPort.start(options.redis(), host, loops.all(), registry).withRandomIds()::close);
     }
     // Closed before the server, which would otherwise wait for their open streams.
     closers.push(watch::close);
     closers.push(feeds::close);
+    if (membership != null) {
+      closers.push(
+          MemberLifecycle.start(membership, watch, registry.getPrometheusRegistry())::close);
+    }
     watch.start();
     String machine = LocalHost.name().orElse(options.http().host());
     load.start(machine + ":" + web.port(), options.http().host());

@@ -29,6 +29,7 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Query;
@@ -322,6 +323,7 @@ final class BalancerServerTest {
                 "test",
                 Ring.table(List.of(new RingGroup(1, "g1", 1)), 1),
                 List.of(new GroupView(1, "g1", GroupKind.KV, members))),
+            BalancerRecord.newBuilder().setName("test").build(),
             HttpOptions.of("127.0.0.1", port, Duration.ofSeconds(3)),
             List.of(),
             null,

@@ -10,10 +10,13 @@ import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
+import dev.flotilla.proto.mvcc.v1.RenewLeases;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangePages;
@@ -126,16 +129,34 @@ public final class MetaStore {
    * @return the new revision; empty when a condition did not hold, and nothing was written
    */
   public CompletableFuture<OptionalLong> commit(MetaTransaction transaction) {
-    Command command = Command.newBuilder().setTxn(transaction.toProto()).build();
+    return execute(Command.newBuilder().setTxn(transaction.toProto()))
+        .thenApply(result ->
+            result.getTxn().getSucceeded()
+                ? OptionalLong.of(result.getRevision())
+                : OptionalLong.empty());
+  }
+
+  /** Creates a lease, and returns its id. */
+  public CompletableFuture<Long> grantLease(int ttlSeconds) {
+    return execute(
+            Command.newBuilder().setGrantLease(GrantLease.newBuilder().setTtlSeconds(ttlSeconds)))
+        .thenApply(CommandResult::getLease);
+  }
+
+  /** Renews a lease unless it has expired, and returns the current revision. */
+  public CompletableFuture<Long> renewLease(long id) {
+    return execute(Command.newBuilder().setRenewLeases(RenewLeases.newBuilder().addIds(id)))
+        .thenApply(CommandResult::getRevision);
+  }
+
+  private CompletableFuture<CommandResult> execute(Command.Builder command) {
     return service
-        .execute(new MvccRequest.Execute(group, command), CallOptions.DEFAULT)
+        .execute(new MvccRequest.Execute(group, command.build()), CallOptions.DEFAULT)
         .thenApply(answer ->
             switch (answer) {
               case MvccAnswer.Executed executed -> {
                 check(executed.result().getStatus(), executed.result().getMessage());
-                yield executed.result().getTxn().getSucceeded()
-                    ? OptionalLong.of(executed.result().getRevision())
-                    : OptionalLong.empty();
+                yield executed.result();
               }
               case KvAnswer.Failed failed -> throw new MetaException(failed);
               case MvccAnswer.Read unused ->

@@ -38,10 +38,18 @@ public final class MetaTransaction {
   }
 
   public MetaTransaction put(String key, ByteString value) {
+    return put(key, value, 0);
+  }
+
+  /** Writes a key that is deleted when the lease expires. */
+  public MetaTransaction put(String key, ByteString value, long lease) {
     txn.addSuccess(
         RequestOp.newBuilder()
             .setRequestPut(
-                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value)));
+                PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(value)
+                    .setLease(lease)));
     return this;
   }
 

@@ -130,7 +130,8 @@ final class ClusterJoin {
             .findFirst()
             .orElse(before.cluster());
     List<ClusterEvent> events = events(groups, hasTakenWrites);
-    return new ClusterView(atMillis, cluster, groups, all, events, null, List.of(), List.of());
+    return new ClusterView(
+        atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of());
   }
 
   /** A replica and the node that hosts it. */

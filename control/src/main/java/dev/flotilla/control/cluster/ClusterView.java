@@ -3,6 +3,7 @@ package dev.flotilla.control.cluster;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.health.HealthView;
 import dev.flotilla.control.operations.Overview;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param overview the wanted state and the progress towards it; null until {@link #with} adds it
  * @param quotas empty until {@link #withQuotas} adds them
  * @param refusals empty until {@link #withRefusals} adds those that one reader may see
+ * @param balancers empty until {@link #withBalancers} adds them
  */
 public record ClusterView(
     long atMillis,
@@ -48,10 +50,12 @@ public record ClusterView(
     List<ClusterEvent> events,
     @Nullable Overview overview,
     List<QuotaStatus> quotas,
-    List<LimitRefusal> refusals) {
+    List<LimitRefusal> refusals,
+    List<BalancerSummary> balancers) {
 
   public static final ClusterView EMPTY =
-      new ClusterView(0, "", List.of(), List.of(), List.of(), null, List.of(), List.of());
+      new ClusterView(
+          0, "", List.of(), List.of(), List.of(), null, List.of(), List.of(), List.of());
 
   public ClusterView {
     groups = List.copyOf(groups);
@@ -108,15 +112,23 @@ public record ClusterView(
             .toList(),
         Overview.of(state, reports(), atMillis),
         quotas,
-        refusals);
+        refusals,
+        balancers);
   }
 
   public ClusterView withQuotas(List<QuotaStatus> found) {
-    return new ClusterView(atMillis, cluster, groups, nodes, events, overview, found, refusals);
+    return new ClusterView(
+        atMillis, cluster, groups, nodes, events, overview, found, refusals, balancers);
   }
 
   public ClusterView withRefusals(List<LimitRefusal> recent) {
-    return new ClusterView(atMillis, cluster, groups, nodes, events, overview, quotas, recent);
+    return new ClusterView(
+        atMillis, cluster, groups, nodes, events, overview, quotas, recent, balancers);
+  }
+
+  public ClusterView withBalancers(List<BalancerSummary> known) {
+    return new ClusterView(
+        atMillis, cluster, groups, nodes, events, overview, quotas, refusals, known);
   }
 
   /** The status of the nodes that answer. */
@@ -208,7 +220,8 @@ public record ClusterView(
             events,
             overview,
             quotas,
-            refusals);
+            refusals,
+            balancers);
   }
 
   public Optional<Group> group(int id) {

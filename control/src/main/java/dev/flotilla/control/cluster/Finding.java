@@ -66,6 +66,7 @@ public record Finding(
     NO_LEADER_SEEN("FlotillaNoLeaderSeen"),
     NODE_DOWN("FlotillaNodeDown"),
     NODE_DEGRADED("FlotillaNodeDegraded"),
+    BALANCER_MISSING("FlotillaBalancerMissing"),
     REPLICA_FAILED("FlotillaReplicaFailed"),
     FOLLOWER_LAGGING("FlotillaFollowerLagging"),
     FOLLOWER_SILENT("FlotillaFollowerSilent"),

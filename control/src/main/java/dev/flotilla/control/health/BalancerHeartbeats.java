@@ -1,5 +1,6 @@
 package dev.flotilla.control.health;
 
+import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.proto.health.v1.BalancerReport;
@@ -24,6 +25,7 @@ public final class BalancerHeartbeats {
   private final PeriodicTask beats;
   private final HealthSettings settings;
   private final HeartbeatSender sender;
+  private volatile List<Integer> silentNodes = List.of();
 
   public BalancerHeartbeats(
       Supplier<Layout> layout,
@@ -41,6 +43,16 @@ public final class BalancerHeartbeats {
     environment.timer().after(settings.intervalNanos(), this::beat);
   }
 
+  /** Whether a majority of any group's members has answered lately. Any thread may ask. */
+  public boolean reachesMajority() {
+    List<Integer> silent = silentNodes;
+    return layout.get().groups().stream()
+        .map(GroupView::members)
+        .anyMatch(members ->
+            2 * members.stream().filter(each -> !silent.contains(each.node())).count()
+                > members.size());
+  }
+
   private void beat() {
     start();
     beats.run(this::send);
@@ -48,12 +60,9 @@ public final class BalancerHeartbeats {
 
   private void send() {
     sender.collect(targets(layout.get()), settings.intervalNanos());
-    List<Integer> unreachable =
-        sender.reports().stream()
-            .filter(LinkReport::getSilent)
-            .map(LinkReport::getNode)
-            .limit(MAX_UNREACHABLE)
-            .toList();
+    silentNodes =
+        sender.reports().stream().filter(LinkReport::getSilent).map(LinkReport::getNode).toList();
+    List<Integer> unreachable = silentNodes.stream().limit(MAX_UNREACHABLE).toList();
     sender.send(link ->
         LinkHeartbeat.newBuilder()
             .setBalancer(BalancerReport.newBuilder().addAllUnreachable(unreachable).setLink(link))

@@ -23,7 +23,7 @@ public final class RefusedChange extends RuntimeException {
     return new RefusedChange(Kind.INVALID, message);
   }
 
-  static RefusedChange notFound(String message) {
+  public static RefusedChange notFound(String message) {
     return new RefusedChange(Kind.NOT_FOUND, message);
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.admin;
 
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
@@ -17,6 +18,7 @@ import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
+import dev.flotilla.launcher.status.BalancerTable;
 import dev.flotilla.launcher.status.ClusterTable;
 import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.status.SiteLines;
@@ -139,6 +141,9 @@ public interface ClusterCommands {
     if (status.has("staleReadsMillis")) {
       lines.add(ClusterTable.staleReadsLine(status.path("staleReadsMillis").asLong()));
     }
+    if (!status.path("balancers").isEmpty()) {
+      lines.add(BalancerTable.summary(listIn(status, "balancers", BalancerSummary.class)));
+    }
     lines.addAll(ClusterTable.lockLines(listIn(status, "locks", GroupLocks.class)));
     lines.addAll(QuotaTable.summary(listIn(status, "quotas", QuotaStatus.class)));
     listIn(status, "hotSlots", HotSlot.class)
@@ -155,7 +160,7 @@ public interface ClusterCommands {
   }
 
   /** Empty if the balancer is of a release without that field. */
-  private static <T> List<T> listIn(JsonNode status, String field, Class<T> type) {
+  static <T> List<T> listIn(JsonNode status, String field, Class<T> type) {
     return Json.MAPPER
         .readerForListOf(type)
         .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)

@@ -3,12 +3,14 @@ package dev.flotilla.launcher.admin;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.balancers.BalancerRoster;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.load.GrpcLoadBoards;
 import dev.flotilla.control.load.RecentRefusals;
 import dev.flotilla.control.quota.QuotaSurvey;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.KnownBalancers;
 import dev.flotilla.proto.load.v1.LimitRefusal;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
 import dev.flotilla.proto.load.v1.LoadQuery;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +30,7 @@ final class RecordedViews implements AutoCloseable {
   private final ClusterConnection cluster;
   private final Duration timeout;
   private final GrpcLoadBoards boards;
-  private @Nullable MetaConnection meta;
+  private @Nullable MetaConnection connection;
 
   RecordedViews(ClusterConnection cluster, Duration timeout) {
     this.cluster = cluster;
@@ -39,14 +42,15 @@ final class RecordedViews implements AutoCloseable {
     ClusterView view = cluster.fetchView();
     // A node that has just restarted has lost its board, so all members are asked.
     List<CompletableFuture<List<LimitRefusal>>> refusals =
-        view.groups().stream()
-            .filter(group -> GroupView.isMeta(group.name(), group.kind()))
+        metaOf(view)
             .flatMap(group -> group.voters().stream())
             .map(ClusterView.Member::node)
             .filter(ClusterView.Node::answers)
             .map(node -> readRefusals(node.address(), view.cluster()))
             .toList();
-    return withRecords(view)
+    boolean isCurrent = metaOf(view).anyMatch(ClusterView.Group::takesWrites);
+    return (isCurrent ? withRecords(view) : view)
+        .withBalancers(KnownBalancers.merge(roster(view), isCurrent, cluster.config()))
         .withRefusals(
             RecentRefusals.merge(refusals.stream().map(CompletableFuture::join).toList()));
   }
@@ -59,14 +63,30 @@ final class RecordedViews implements AutoCloseable {
         .exceptionally(_ -> List.of());
   }
 
+  private static Stream<ClusterView.Group> metaOf(ClusterView view) {
+    return view.groups().stream().filter(group -> GroupView.isMeta(group.name(), group.kind()));
+  }
+
+  private MetaConnection connectToMeta() {
+    if (connection == null) {
+      connection = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
+    }
+    return connection;
+  }
+
+  private BalancerRoster roster(ClusterView view) {
+    boolean isReadable =
+        metaOf(view)
+            .flatMap(group -> group.members().stream())
+            .anyMatch(
+                member -> member.state().isActive() && member.replica().getAppliedIndex() > 0);
+    return isReadable
+        ? KnownBalancers.read(connectToMeta().store(), timeout)
+        : BalancerRoster.EMPTY;
+  }
+
   private ClusterView withRecords(ClusterView view) {
-    if (view.groups().stream()
-        .noneMatch(group -> GroupView.isMeta(group.name(), group.kind()) && group.takesWrites())) {
-      return view;
-    }
-    if (meta == null) {
-      meta = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
-    }
+    MetaConnection meta = connectToMeta();
     QuotaSurvey survey = new QuotaSurvey(new RouterGroupCalls(meta.router()), System::nanoTime);
     return StateStore.in(meta.store())
         .read()
@@ -79,8 +99,8 @@ final class RecordedViews implements AutoCloseable {
   @Override
   public void close() {
     boards.close();
-    if (meta != null) {
-      meta.close();
+    if (connection != null) {
+      connection.close();
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterDocument;
+import dev.flotilla.server.config.FileBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateIdentity;
@@ -29,11 +30,16 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
 
   private static final Set<Role> NAMED_BY_ROLE = Set.of(Role.BALANCER, Role.ADMIN, Role.BACKUP);
 
-  /** The default holders: every node, the balancer and {@code admin}. */
+  /** The default holders: every node, every balancer and {@code admin}. */
   public static List<CertificateNames> all(ClusterConfig config) {
     List<CertificateNames> all = new ArrayList<>();
     config.nodes().forEach(node -> all.add(of(config, node.name())));
-    all.add(of(config, ProcessCredentials.BALANCER));
+    if (FileBalancers.hasUnlisted(config)) {
+      all.add(of(config, ProcessCredentials.BALANCER));
+    }
+    config
+        .balancers()
+        .forEach(each -> all.add(of(config, ProcessCredentials.BALANCER + "/" + each.name())));
     all.add(of(config, ProcessCredentials.ADMIN));
     return all;
   }
@@ -49,6 +55,9 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
           name,
           CertificateIdentity.node(config.clusterId(), self.id()),
           addresses(List.of(self.grpc(), self.http())));
+    }
+    if (FileBalancers.listed(config, name).isPresent() && role(name).isEmpty()) {
+      return of(config, ProcessCredentials.BALANCER + "/" + name);
     }
     int id = ClusterDocument.isName(name) ? ClusterDocument.idOf(name) : 0;
     if (id >= 1 && id <= ClusterDocument.MAX_ID && config.known(id).isEmpty()) {
@@ -66,7 +75,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
       return new CertificateNames(
           name.replace('/', '-'),
           new CertificateIdentity(config.clusterId(), role, holder),
-          role == Role.BALANCER ? balancerAddresses(config) : Set.of());
+          role == Role.BALANCER ? balancerAddresses(config, holder) : Set.of());
     } catch (IllegalArgumentException e) {
       throw unknown(config, name);
     }
@@ -83,11 +92,15 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
             .formatted(config.nodes().getFirst().name()));
   }
 
-  private static Set<String> balancerAddresses(ClusterConfig config) {
-    List<Endpoint> endpoints = new ArrayList<>(List.of(config.balancer().http()));
-    config.etcdPorts().values().forEach(port -> endpoints.add(port.etcd()));
-    endpoints.addAll(config.redisPorts().values());
-    Set<String> addresses = addresses(endpoints);
+  /**
+   * A listed balancer's certificate has only its own addresses. Any other may be shared, and has
+   * all.
+   */
+  private static Set<String> balancerAddresses(ClusterConfig config, String name) {
+    List<ClusterConfig.NamedBalancer> covered =
+        FileBalancers.listed(config, name).map(List::of).orElseGet(() -> FileBalancers.all(config));
+    Set<String> addresses =
+        addresses(covered.stream().flatMap(each -> each.ports().values().stream()).toList());
     addresses.addAll(config.balancer().hostNames());
     return addresses;
   }

@@ -3,26 +3,56 @@ package dev.flotilla.launcher.cluster;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 
+/** Asks the health probes at a {@code host:port}. They need no TLS, even at a port that has it. */
 public final class HttpProbe {
   private static final int TIMEOUT_MILLIS = 2_000;
+  private static final int MAX_BODY_BYTES = 256;
+
+  /**
+   * @param status 0 = no answer
+   */
+  private record Result(int status, String body) {}
 
   private HttpProbe() {}
 
-  /** Whether {@code /readyz} at {@code host:port} answers 200. */
   public static boolean isReady(String address) {
+    return get(address, "/readyz").status == HttpURLConnection.HTTP_OK;
+  }
+
+  /** Whether any HTTP server answers. */
+  public static boolean answers(String address) {
+    return get(address, "/livez").status != 0;
+  }
+
+  /** False for a balancer that is dead or cut off. One that is too old for this probe passes. */
+  public static boolean reachesCluster(String address) {
+    Result result = get(address, "/reachz");
+    return result.status != 0
+        && result.status < HttpURLConnection.HTTP_INTERNAL_ERROR
+        && !result.body.contains("\"minority\"");
+  }
+
+  private static Result get(String address, String path) {
     try {
       HttpURLConnection connection =
-          (HttpURLConnection) URI.create("http://" + address + "/readyz").toURL().openConnection();
+          (HttpURLConnection) URI.create("http://" + address + path).toURL().openConnection();
       connection.setConnectTimeout(TIMEOUT_MILLIS);
       connection.setReadTimeout(TIMEOUT_MILLIS);
       try {
-        return connection.getResponseCode() == HttpURLConnection.HTTP_OK;
+        int status = connection.getResponseCode();
+        return new Result(
+            status,
+            status == HttpURLConnection.HTTP_OK
+                ? new String(
+                    connection.getInputStream().readNBytes(MAX_BODY_BYTES), StandardCharsets.UTF_8)
+                : "");
       } finally {
         connection.disconnect();
       }
-    } catch (IOException e) {
-      return false;
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result(0, "");
     }
   }
 }

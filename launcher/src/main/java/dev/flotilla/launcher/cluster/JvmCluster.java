@@ -2,6 +2,7 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.FileBalancers;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.server.node.NodeInstance;
@@ -60,7 +61,10 @@ public final class JvmCluster {
         Executors.newFixedThreadPool(
             Runtime.getRuntime().availableProcessors() + 1,
             Thread.ofPlatform().daemon().name("start-", 0).factory())) {
-      balancer = starters.submit(() -> BalancerInstance.start(config, operator, shared.network()));
+      balancer =
+          starters.submit(() ->
+              BalancerInstance.start(
+                  FileBalancers.ofLocalCluster(config), operator, shared.network()));
       for (ClusterConfig.Node node : remaining) {
         starts.add(
             starters.submit(() ->

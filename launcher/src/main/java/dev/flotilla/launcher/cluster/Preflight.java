@@ -176,7 +176,7 @@ public final class Preflight {
     return canBind(address.host(), address.port());
   }
 
-  private static boolean canBind(String host, int port) {
+  public static boolean canBind(String host, int port) {
     try (ServerSocket socket = new ServerSocket()) {
       // As the servers do: a port whose old connections are in TIME_WAIT is free.
       socket.setReuseAddress(true);

@@ -4,6 +4,7 @@ import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.UnknownOutcomeException;
 import dev.flotilla.launcher.admin.AccessCommand;
+import dev.flotilla.launcher.admin.BalancersCommand;
 import dev.flotilla.launcher.admin.CertCommand;
 import dev.flotilla.launcher.admin.ClusterCommands;
 import dev.flotilla.launcher.admin.InitCommand;
@@ -77,7 +78,7 @@ public final class CommandTree {
           """
           up start stop restart logs node init balancer
           get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore undelete recover
-          status top slow watch-cluster health step-down verify demo completion groups nodes placement quota limits members upgrade access cert
+          status top slow watch-cluster health step-down verify demo completion groups nodes balancers placement quota limits members upgrade access cert
           chaos bench simulate\
           """
               .split("\\s+"));
@@ -156,6 +157,7 @@ public final class CommandTree {
       case "demo" -> withHelp(annotated(new DemoCommand(terminal)));
       case "completion" -> withHelp(annotated(new CompletionCommand(terminal)));
       case "groups" -> withHelp(annotated(new GroupsCommand(terminal)));
+      case "balancers" -> withHelp(annotated(new BalancersCommand(terminal)));
       case "nodes" -> withHelp(annotated(new NodesCommand(terminal)));
       case "top" -> withHelp(annotated(new TopCommand(terminal)));
       case "slow" -> withHelp(annotated(new SlowCommand(terminal)));

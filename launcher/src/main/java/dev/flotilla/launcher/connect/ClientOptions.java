@@ -6,6 +6,7 @@ import dev.flotilla.client.NotAppliedException;
 import dev.flotilla.client.Outcome;
 import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.client.exchange.Balancers;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -15,6 +16,7 @@ import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.FileBalancers;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.transfer.CopyProgress;
@@ -24,7 +26,10 @@ import java.net.URI;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -51,13 +56,17 @@ public final class ClientOptions {
 
   @Mixin private OutputOption output = new OutputOption();
 
+  /** The balancer is found once, because that takes probes. */
+  private @Nullable Balancer found;
+
   public boolean json() {
     return output.json();
   }
 
   public HttpApi client() {
     Balancer to = balancer();
-    return new HttpApi(to.url(), timeout, tls.context(to.certificates()), token.token());
+    return new HttpApi(to.url(), timeout, tls.context(to.certificates()), token.token())
+        .withFailover(() -> find().url());
   }
 
   /**
@@ -73,7 +82,7 @@ public final class ClientOptions {
     if (secret == null && files.isEmpty() && needsLogIn(to)) {
       throw CommandFailure.failed("The cluster requires a login.", HttpApi.LOG_IN);
     }
-    FlotillaClientBuilder builder = FlotillaClient.builder(to.url().toString());
+    FlotillaClientBuilder builder = FlotillaClient.builder(to.all().toArray(String[]::new));
     try {
       builder.timeout(timeout);
     } catch (IllegalArgumentException tooLong) {
@@ -122,7 +131,7 @@ public final class ClientOptions {
           Balancer to = balancer();
           String secret = token.token();
           return new Balancers(
-              List.of(to.url().toString()),
+              to.all(),
               tls.context(to.certificates()),
               secret == null ? null : () -> secret,
               new SecureRandom());
@@ -162,26 +171,77 @@ public final class ClientOptions {
   }
 
   /**
+   * @param all that URL, and those of the other balancers in the cluster file
    * @param certificates the admin certificate; empty without TLS, or if only a URL was given
    */
-  private record Balancer(URI url, Optional<CertificateFiles> certificates) {}
+  private record Balancer(URI url, List<String> all, Optional<CertificateFiles> certificates) {}
 
   private Balancer balancer() {
+    return found == null ? find() : found;
+  }
+
+  private Balancer find() {
     Optional<URI> url = cluster.balancer();
     if (url.isPresent()) {
-      return new Balancer(url.get(), Optional.empty());
+      return new Balancer(url.get(), List.of(url.get().toString()), Optional.empty());
     }
-    // Prefer cluster.json, which is faster to parse than the YAML cluster file.
+    Configured file = configured();
+    BalancerSummary live =
+        BalancerFinder.of(cluster).find(file.balancers(), _ -> true).orElseThrow();
+    // The balancers before the live one have failed their probes.
+    List<String> all =
+        Stream.concat(
+                Stream.of(live), file.balancers().stream().dropWhile(each -> !each.equals(live)))
+            .map(each -> file.scheme() + each.http())
+            .distinct()
+            .toList();
+    found = new Balancer(ClusterOption.parse(all.getFirst()), all, file.certificates());
+    return found;
+  }
+
+  /**
+   * A port's {@code host:port} at a live balancer; empty if no balancer has that port.
+   *
+   * @param port such as {@code BalancerSummary::redis}
+   */
+  public Optional<String> addressOf(Function<BalancerSummary, String> port) {
+    return BalancerFinder.of(cluster)
+        .find(configured().balancers(), each -> !port.apply(each).isEmpty())
+        .map(port);
+  }
+
+  private record Configured(
+      List<BalancerSummary> balancers, String scheme, Optional<CertificateFiles> certificates) {}
+
+  /**
+   * Prefers cluster.json, which is faster to parse than the cluster file, and has the ports that
+   * {@code flotilla up} chose.
+   */
+  private Configured configured() {
     Optional<ProcessFile> running =
         cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
     if (running.isPresent()) {
-      ProcessFile file = running.get();
-      return new Balancer(ClusterOption.parse(file.url(file.balancer().http())), file.adminFiles());
+      var own = running.get().balancer();
+      BalancerSummary only =
+          new BalancerSummary(
+              "",
+              BalancerSummary.UP,
+              0,
+              "",
+              own.http(),
+              Objects.toString(own.etcd(), ""),
+              Objects.toString(own.redis(), ""),
+              "",
+              List.of());
+      return new Configured(List.of(only), running.get().url(""), running.get().adminFiles());
     }
     ClusterConfig config = cluster.config();
-    ClusterConfig.Tls secure = config.security().tls();
-    return new Balancer(
-        ClusterOption.parse(config.scheme() + config.balancer().advertise()),
-        Optional.ofNullable(secure).map(folder -> folder.files(ProcessCredentials.ADMIN)));
+    return new Configured(
+        FileBalancers.all(config).stream()
+            .map(each -> KnownBalancers.status(each, BalancerSummary.UP))
+            .toList(),
+        config.scheme(),
+        Optional.ofNullable(config.security().tls())
+            .map(folder -> folder.files(ProcessCredentials.ADMIN)));
   }
 }

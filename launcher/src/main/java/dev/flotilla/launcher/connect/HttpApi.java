@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -59,7 +60,9 @@ public final class HttpApi {
 
   private static final String KEYS = "/v1/kv";
 
-  private final URI server;
+  private volatile URI server;
+  private volatile boolean hasAnswered;
+  private @Nullable Supplier<URI> failover;
   private final Duration timeout;
   private final @Nullable SSLContext tls;
   private final @Nullable String token;
@@ -139,6 +142,24 @@ public final class HttpApi {
       }
       return this;
     }
+  }
+
+  /**
+   * Lets a long command go on at another balancer. Only reads and unsent requests are repeated
+   * there.
+   */
+  HttpApi withFailover(Supplier<URI> findLiveBalancer) {
+    failover = findLiveBalancer;
+    return this;
+  }
+
+  /**
+   * The first request follows a search for a live balancer, so its failure starts no second one.
+   */
+  private boolean failOver() {
+    URI failed = server;
+    server = failover == null || !hasAnswered ? failed : failover.get();
+    return !server.equals(failed);
   }
 
   /** The path of a key, with parameters as in {@link #query}. */
@@ -270,10 +291,17 @@ public final class HttpApi {
   }
 
   private Response exchange(String method, String path, Map<String, String> headers, byte[] body) {
-    try {
-      return response(request(method, path, headers, body));
-    } catch (IOException e) {
-      throw ioFailure(method.equals("GET"), e);
+    boolean reads = method.equals("GET");
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        Response response = response(request(method, path, headers, body));
+        hasAnswered = true;
+        return response;
+      } catch (IOException e) {
+        if (!(isFirst && reads && failOver())) {
+          throw ioFailure(reads, e);
+        }
+      }
     }
   }
 
@@ -291,6 +319,7 @@ public final class HttpApi {
       HttpURLConnection connection = request("POST", "/v1/kv:batch", JSON, utf8(document));
       int status = connection.getResponseCode();
       if (status == 200) {
+        hasAnswered = true;
         readResults(connection.getInputStream(), results);
         return Optional.empty();
       }
@@ -390,6 +419,18 @@ public final class HttpApi {
   }
 
   private HttpURLConnection request(
+      String method, String path, Map<String, String> headers, byte[] body) throws IOException {
+    try {
+      return requestOnce(method, path, headers, body);
+    } catch (CommandFailure unsent) {
+      if (!failOver()) {
+        throw unsent;
+      }
+      return requestOnce(method, path, headers, body);
+    }
+  }
+
+  private HttpURLConnection requestOnce(
       String method, String path, Map<String, String> headers, byte[] body) throws IOException {
     boolean reads = method.equals("GET");
     HttpURLConnection connection =

@@ -80,6 +80,10 @@ public final class TopologyApi {
         http.send("POST", path(NODES, name) + "/pause" + query(options)), ChangeResult.class);
   }
 
+  public JsonNode removeBalancer(String name) {
+    return read(http.send("DELETE", path("/api/balancers", name)), JsonNode.class);
+  }
+
   public PlacementReport placement() {
     return read(http.send("GET", PLACEMENT), PlacementReport.class);
   }

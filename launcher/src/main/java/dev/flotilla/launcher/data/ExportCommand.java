@@ -137,7 +137,7 @@ public final class ExportCommand implements Callable<Integer> {
     String given = redis.from();
     OwnRedisPort port =
         new OwnRedisPort(
-            given == null ? RedisPortUrl.of(options.cluster(), "--from") : given,
+            given == null ? RedisPortUrl.of(options, "--from") : given,
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {

@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.data;
 
 import dev.flotilla.client.FlotillaClient;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -174,7 +175,7 @@ public final class ImportCommand implements Callable<Integer> {
     String given = copy.to();
     OwnRedisPort target =
         new OwnRedisPort(
-            given == null ? RedisPortUrl.of(options.cluster(), "--to") : given,
+            given == null ? RedisPortUrl.of(options, "--to") : given,
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
@@ -209,10 +210,10 @@ public final class ImportCommand implements Callable<Integer> {
           + EtcdImport.DEFAULT_PORT;
     }
     ClusterConfig config = options.cluster().config();
-    ClusterConfig.Endpoint ours = config.balancer().etcd();
+    String ours = options.addressOf(BalancerSummary::etcd).orElse(null);
     if (ours == null) {
       throw CommandFailure.failed("This cluster has no port for etcd's clients.", "");
     }
-    return config.scheme() + ours.advertise();
+    return config.scheme() + ours;
   }
 }

@@ -13,10 +13,12 @@ import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.FileBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code flotilla balancer}: one balancer in this process. */
 @Command(
@@ -35,9 +38,17 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "  flotilla balancer --cluster cluster.yaml",
+      "  flotilla balancer b2 --cluster cluster.yaml",
       "  flotilla balancer --cluster cluster.yaml --set balancer.http=0.0.0.0:9090 --set balancer.etcd="
     })
 public final class BalancerCommand implements Callable<Integer> {
+  @Parameters(
+      paramLabel = "NAME",
+      arity = "0..1",
+      description =
+          "The balancer's name. Default: the setting balancer.name, or else the one that the cluster file lists for this machine.")
+  private @Nullable String name;
+
   @Mixin private SetOption set = new SetOption();
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
@@ -69,8 +80,9 @@ public final class BalancerCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Overrides overrides = clusterOption.overRunningCluster(set.overrides());
-    ClusterConfig cluster = clusterOption.config(overrides);
+    FileBalancers.Selection self = select(clusterOption.overRunningCluster(set.overrides()));
+    Overrides overrides = self.overrides();
+    ClusterConfig cluster = self.config();
     HostPort listen = cluster.balancer().listen();
     Preflight.requireProtected(cluster, Map.of("balancer http", listen));
     Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::problem);
@@ -90,11 +102,7 @@ public final class BalancerCommand implements Callable<Integer> {
               + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
     }
     cluster = withRedis(cluster, overrides);
-    // Several balancers may share a log directory. Add the port to the log's name if the address
-    // differs from the cluster file's.
-    boolean hasConfiguredAddress =
-        listen.equals(clusterOption.config(Overrides.none()).balancer().listen());
-    String log = hasConfiguredAddress ? "balancer" : "balancer-" + listen.port();
+    String log = logName(cluster.balancer());
     StopSignals signals =
         ServerStart.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);
@@ -104,18 +112,54 @@ public final class BalancerCommand implements Callable<Integer> {
       terminal.line(
           "balancer of %s serves http on %s, pid %d"
               .formatted(cluster.clusterId(), listen, ProcessHandle.current().pid()));
-      LocalRedis.address(cluster)
-          .forEach((key, address) ->
-              terminal.line(
-                  "It serves Redis's clients on %s%s."
-                      .formatted(
-                          address,
-                          key.equals(LocalRedis.KEY)
-                              ? ""
-                              : ", where " + RedisOptions.STALE_READS)));
+      LocalRedis.address(cluster).forEach((key, address) -> terminal.line(describe(key, address)));
       terminal.line(signals.await() + ": the balancer finishes requests in flight and stops.");
     }
     return ExitCode.DONE;
+  }
+
+  private FileBalancers.Selection select(Overrides overrides) {
+    if (supervised) {
+      return new FileBalancers.Selection(
+          FileBalancers.ofLocalCluster(clusterOption.config(overrides)), overrides, List.of());
+    }
+    FileBalancers.Selection self =
+        FileBalancers.select(
+            clusterOption::config, name, overrides, host -> Preflight.canBind(host, 0));
+    ClusterConfig own = self.config();
+    self.ignoredPorts()
+        .forEach(key ->
+            terminal.problem(
+                "warning: balancer.%s has no effect on a listed balancer; set balancers.%s.%s"
+                    .formatted(key, own.balancer().name(), key)));
+    if (own.balancer().redisSentinel() == null
+        && (own.balancer().sentinelAnonymous() || !own.balancer().sentinelMasters().isEmpty())) {
+      terminal.problem(
+          "warning: the Sentinel settings have no effect, because this balancer has no redis-sentinel port");
+    }
+    return self;
+  }
+
+  /**
+   * Several balancers may share a log directory, so only the cluster file's own one uses the plain
+   * name.
+   */
+  private String logName(ClusterConfig.Balancer self) {
+    if (self.name() != null && !supervised) {
+      return "balancer-" + self.name();
+    }
+    return self.listen().equals(clusterOption.config(Overrides.none()).balancer().listen())
+        ? "balancer"
+        : "balancer-" + self.listen().port();
+  }
+
+  private static String describe(String key, HostPort address) {
+    return switch (key) {
+      case LocalRedis.KEY -> "It serves Redis's clients on %s.".formatted(address);
+      case "balancer.redis-sentinel" -> "It answers as a Redis Sentinel on %s.".formatted(address);
+      default ->
+          "It serves Redis's clients on %s, where %s.".formatted(address, RedisOptions.STALE_READS);
+    };
   }
 
   /** Only the balancers of {@code flotilla up}'s cluster open a Redis port without being asked. */

@@ -45,7 +45,7 @@ record LocalRedis(ClusterConfig config, @Nullable String problem) {
                 .formatted(address.port(), holder.get(), KEY));
   }
 
-  /** The addresses to bind, by their keys; also that for stale reads. */
+  /** The addresses to bind, by their keys; also those for stale reads and for Sentinel. */
   static Map<String, HostPort> address(ClusterConfig config) {
     Map<String, HostPort> addresses = new LinkedHashMap<>();
     config.redisPorts().forEach((key, port) -> addresses.put(key, port.listen()));

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.restart;
 
 import dev.flotilla.balancer.operator.LocalNodes.Action;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.launcher.chaos.LocalCluster;
@@ -67,6 +68,13 @@ public final class RestartCommand implements Callable<Integer> {
   private @Nullable String exec;
 
   @Option(
+      names = "--balancers",
+      paramLabel = "COMMAND",
+      description =
+          "The shell command that restarts one balancer, with {balancer} or {host}. The balancers follow the nodes. Without --exec and --nodes, only they restart.")
+  private @Nullable String balancerCommand;
+
+  @Option(
       names = "--nodes",
       paramLabel = "NODE",
       split = ",",
@@ -96,26 +104,51 @@ public final class RestartCommand implements Callable<Integer> {
       throw CommandFailure.usage(
           "Missing required option: '--rolling'.", "See flotilla restart --help.");
     }
-    ShellRestarter shell = exec == null ? null : new ShellRestarter(exec, options.timeout);
-    RollingRestart.Restarter restarter = shell == null ? local() : shell;
+    boolean onlyBalancers = balancerCommand != null && exec == null && names.isEmpty();
+    RollingRestart.Restarter restarter =
+        exec != null ? new ShellRestarter(exec, options.timeout) : onlyBalancers ? null : local();
     try (RestartConnection cluster = connect(options)) {
-      // The cluster of flotilla up is for trying things, and may have a single node.
-      RestartSteps steps = steps(cluster, options, options.allowDowntime || shell == null);
-      RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
-      List<Node> nodes = restart.order(names);
-      // A name that cannot be used fails here, before the first node stops.
-      List<String> plan =
-          nodes.stream()
-              .map(node -> node.name() + (shell == null ? "" : ": " + shell.commandFor(node)))
-              .toList();
+      BalancerRestart balancers =
+          new BalancerRestart(
+              Objects.toString(balancerCommand, ""),
+              cluster.balancerPorts(new OperatorShell(options.timeout)),
+              Poller.SYSTEM,
+              terminal,
+              options);
+      List<BalancerSummary> order = balancerCommand == null ? List.of() : balancers.order();
+      if (restarter != null) {
+        restartNodes(cluster, restarter);
+      }
       if (dryRun) {
-        restart.requireMajorities(nodes, restarter);
-        plan.forEach(terminal::line);
+        order.forEach(each -> terminal.line(each.name() + ": " + balancers.commandFor(each)));
       } else {
-        restart.run(nodes, restarter, warmUp);
+        balancers.run(order);
       }
     }
     return ExitCode.DONE;
+  }
+
+  private void restartNodes(RestartConnection cluster, RollingRestart.Restarter restarter)
+      throws InterruptedException {
+    // The cluster of flotilla up is for trying things, and may have a single node.
+    RestartSteps steps = steps(cluster, options, options.allowDowntime || exec == null);
+    RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
+    List<Node> nodes = restart.order(names);
+    // A name that cannot be used fails here, before the first node stops.
+    List<String> plan =
+        nodes.stream()
+            .map(node ->
+                node.name()
+                    + (restarter instanceof ShellRestarter shell
+                        ? ": " + shell.commandFor(node)
+                        : ""))
+            .toList();
+    if (dryRun) {
+      restart.requireMajorities(nodes, restarter);
+      plan.forEach(terminal::line);
+    } else {
+      restart.run(nodes, restarter, warmUp);
+    }
   }
 
   private RollingRestart.Restarter local() {

@@ -1,10 +1,13 @@
 package dev.flotilla.launcher.restart;
 
 import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.restart.RestartPermit;
 import dev.flotilla.control.state.StateStore;
+import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.KnownBalancers;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
@@ -15,6 +18,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -45,6 +49,26 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
             System::currentTimeMillis,
             operator(),
             new SecureRandom().nextLong());
+  }
+
+  BalancerRestart.Ports balancerPorts(OperatorShell shell) {
+    return new BalancerRestart.Ports() {
+      @Override
+      public List<BalancerSummary> balancers() {
+        return KnownBalancers.merge(
+            KnownBalancers.read(meta.store(), STATUS_TIMEOUT), true, nodes.config());
+      }
+
+      @Override
+      public boolean isReady(BalancerSummary balancer) {
+        return HttpProbe.isReady(balancer.http());
+      }
+
+      @Override
+      public void run(String command) throws InterruptedException {
+        shell.run(command, () -> {});
+      }
+    };
   }
 
   private static String operator() {

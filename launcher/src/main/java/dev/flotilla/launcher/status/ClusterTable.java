@@ -19,6 +19,7 @@ import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.FileBalancers;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -116,14 +117,19 @@ public final class ClusterTable {
                 backupLines(
                     BackupTarget.in(backup),
                     backup.hasRestorableAgeMillis() ? backup.getRestorableAgeMillis() : null)));
-    if (config.balancer().redisStale() != null) {
+    if (hasPortForStaleReads()) {
       lines.add(staleReadsLine(staleReadsMillis(view)));
     }
+    lines.add(BalancerTable.summary(view.balancers()));
     lines.addAll(lockLines(GroupLocks.in(view)));
     lines.addAll(QuotaTable.summary(view.quotas()));
     HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
+  }
+
+  private boolean hasPortForStaleReads() {
+    return FileBalancers.all(config).stream().anyMatch(each -> each.redisStale() != null);
   }
 
   /** For a balancer in any of the nodes' sites. */
@@ -245,12 +251,13 @@ public final class ClusterTable {
     view.backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
-    if (config.balancer().redisStale() != null) {
+    if (hasPortForStaleReads()) {
       document.put("staleReadsMillis", staleReadsMillis(view));
     }
     document.put("hotSlots", HotSlot.in(view));
     document.put("locks", GroupLocks.in(view));
     document.put("quotas", view.quotas());
+    document.put("balancers", view.balancers());
     return document;
   }
 

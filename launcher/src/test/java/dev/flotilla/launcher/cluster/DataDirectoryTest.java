@@ -140,6 +140,7 @@ class DataDirectoryTest {
             first.groups().stream().filter(group -> !group.name().equals("etcd")).toList(),
             first.nodes(),
             first.balancer().withEtcd(null),
+            List.of(),
             first.security(),
             first.tuning());
     directory.update(Overrides.none(), _ -> without);

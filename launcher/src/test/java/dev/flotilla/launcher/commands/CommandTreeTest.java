@@ -141,7 +141,9 @@ class CommandTreeTest {
                 .formatted(balancer.getAddress().getPort()));
     answers(200, "v");
     assertThat(run("get", "k", "--config", file.toString())).isEqualTo(ExitCode.DONE);
-    assertThat(requests).hasSize(1);
+    assertThat(requests)
+        .containsExactly(
+            "GET /reachz null null ", "GET /v1/kv/k?consistency=linearizable null null ");
   }
 
   @Test

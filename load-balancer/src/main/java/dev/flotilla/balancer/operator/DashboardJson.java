@@ -46,6 +46,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     addProgress(json, snapshot.cluster());
     MaintenanceJson.addTo(json, snapshot);
     json.set("quotas", JsonBody.of(snapshot.cluster().quotas()));
+    json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));
     json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.callers().sources())));

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.operator;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.operations.ClusterOperations;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param monitor for single status requests; the watch has its own
  * @param operations null in a cluster without the group {@code meta}
+ * @param membership null in such a cluster too
  * @param localNodes nodes for fault injection; null = none
  * @param grafana URL of the Grafana dashboards; null = none
  * @param insecure whether the balancer accepts remote connections without TLS
@@ -28,6 +30,7 @@ public record OperatorServices(
     QuotaSurvey quotas,
     MvccService keyspaces,
     @Nullable ClusterOperations operations,
+    @Nullable BalancerMembership membership,
     @Nullable LocalNodes localNodes,
     String version,
     @Nullable String grafana,

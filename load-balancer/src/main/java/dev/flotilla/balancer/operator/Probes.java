@@ -15,12 +15,14 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.slot.Slots;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -28,7 +30,12 @@ import tools.jackson.databind.node.ObjectNode;
  * The probes for liveness, reach and readiness. They are routes and not controller methods, because
  * they are asked before Spring's context runs.
  */
-public record Probes(KvService service, AccessControl access, ClusterWatch watch, NodeReach nodes) {
+public record Probes(
+    KvService service,
+    AccessControl access,
+    ClusterWatch watch,
+    NodeReach nodes,
+    BooleanSupplier reachesMajority) {
   /** Shorter than the timeouts of health checks, which are 2 s or more. */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
@@ -43,7 +50,11 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
   /** For a proxy: fails only when any other balancer would serve at least as well. */
   private WebResponse reach(WebRequest request) {
     boolean reaches = nodes.anyAnswers().join();
-    return answer(reaches, JsonBody.object().put("reaches", reaches));
+    ObjectNode json = JsonBody.object().put("reaches", reaches);
+    if (reaches && !reachesMajority.getAsBoolean()) {
+      json.put("minority", true);
+    }
+    return answer(reaches, json);
   }
 
   /**
@@ -88,7 +99,10 @@ public record Probes(KvService service, AccessControl access, ClusterWatch watch
       ArrayNode causes = json.putArray("causes");
       watch
           .diagnosis()
-          .ifPresent(now -> now.findings().forEach(finding -> causes.add(finding.text())));
+          .ifPresent(now ->
+              now.findings().stream()
+                  .filter(finding -> finding.runbook() != Finding.Runbook.BALANCER_MISSING)
+                  .forEach(finding -> causes.add(finding.text())));
     }
     json.set("lacking", lacking);
     return answer(ready, json);

@@ -60,6 +60,7 @@ public final class StatusController {
     json.set("hotSlots", JsonBody.of(HotSlot.in(cluster)));
     json.set("locks", JsonBody.of(GroupLocks.in(cluster)));
     json.set("quotas", JsonBody.of(cluster.quotas()));
+    json.set("balancers", JsonBody.of(cluster.balancers()));
     json.set("backupTargets", JsonBody.of(BackupTarget.in(cluster)));
     cluster
         .backup()

@@ -6,6 +6,7 @@ import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
 import dev.flotilla.balancer.http.WebRequest;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.operations.ChangeOptions;
@@ -31,6 +32,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Lists, adds and removes groups, nodes and quotas, raises limits, and controls the planner. A
@@ -115,6 +117,24 @@ public final class TopologyController {
         OPTIONS,
         "nodes resume " + JsonBody.shortened(name),
         options -> operations().resumeNode(name, options));
+  }
+
+  @DeleteMapping("/api/balancers/{name}")
+  ObjectNode removeBalancer(@PathVariable("name") String name, WebRequest request) {
+    BalancerMembership membership = operator.membership();
+    if (membership == null) {
+      throw HttpProblem.conflict(
+          "this cluster has no group meta, so its balancers do not register");
+    }
+    String summary =
+        audited(
+            request,
+            Set.of(),
+            "balancers remove " + JsonBody.shortened(name),
+            _ -> membership.remove(name).thenApply(_ -> "The balancer " + name + " is removed."),
+            Function.identity(),
+            _ -> true);
+    return JsonBody.object().put("summary", summary);
   }
 
   @GetMapping("/api/placement")

@@ -189,7 +189,7 @@ final class ClientCommands {
   private String describe(RedisClient client) {
     long now = clients.host().nanoTime();
     ClientConnection connection = client.connection;
-    Subscriber.Counts subscriptions = client.session.subscriptions();
+    Subscriber.Counts subscriptions = client.subscriptions();
     int queued = client.session.queuedInMulti();
     String flags =
         (client.endMonitor != null ? "O" : "")
@@ -251,7 +251,10 @@ final class ClientCommands {
   private static Predicate<RedisClient> reachableBy(RedisClient caller, Level forOthers) {
     boolean all = caller.identity.has(forOthers);
     String login = caller.identity.login();
-    return client -> all || Objects.equals(client.identity.login(), login);
+    boolean atSentinel = caller.port == PortKind.SENTINEL;
+    return client ->
+        (client.port == PortKind.SENTINEL) == atSentinel
+            && (all || Objects.equals(client.identity.login(), login));
   }
 
   private static Predicate<RedisClient> ofType(ByteString type) {

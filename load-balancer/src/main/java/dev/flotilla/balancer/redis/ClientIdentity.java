@@ -91,11 +91,13 @@ final class ClientIdentity {
 
   private final Gate gate;
   private final GateShare share;
+  private final boolean allowsAnonymous;
   private boolean lacksCertificate;
   private volatile @Nullable Principal certificate;
   private volatile @Nullable Principal token;
 
-  ClientIdentity(Gate gate, GateShare share, boolean tls) {
+  ClientIdentity(Gate gate, GateShare share, boolean tls, boolean allowsAnonymous) {
+    this.allowsAnonymous = allowsAnonymous;
     this.gate = gate;
     this.share = share;
     this.lacksCertificate = tls;
@@ -128,6 +130,11 @@ final class ClientIdentity {
 
   boolean isAuthenticated() {
     return has(Level.USER);
+  }
+
+  /** Whether the connection has logged in, or its port serves anonymous clients. */
+  boolean isAdmitted() {
+    return allowsAnonymous || isAuthenticated();
   }
 
   boolean has(Level level) {

@@ -47,10 +47,7 @@ final class CommandService {
     MemoryInfo memory = new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::last);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
     new ServerInfo(host, clients, commands.values(), this::engine, memory, port).register(local);
-    table = local.table().build();
-    for (CommandSpec spec : table.all()) {
-      commands.put(spec, new PortCommand(spec, local.find(spec)));
-    }
+    table = build(local);
     engine =
         new RedisEngine(
             host.router(),
@@ -67,6 +64,20 @@ final class CommandService {
             clients.metrics());
     clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);
+  }
+
+  /** A service with other commands, which shares the engine of {@code main}. */
+  CommandService(CommandService main, LocalCommands local) {
+    host = main.host;
+    engine = main.engine;
+    table = build(local);
+    main.sessions.forEach((loop, context) -> sessions.put(loop, context.withTable(table)));
+  }
+
+  private CommandTable build(LocalCommands local) {
+    CommandTable built = local.table().build();
+    built.all().forEach(spec -> commands.put(spec, new PortCommand(spec, local.find(spec))));
+    return built;
   }
 
   CommandTable table() {
@@ -111,6 +122,9 @@ final class CommandService {
   private @Nullable Reply refusalOf(
       RedisClient client, PortCommand command, List<ByteString> words) {
     CommandSpec spec = command.spec;
+    if (client.port == PortKind.SENTINEL) {
+      return SentinelCommands.refusal(client, spec, words);
+    }
     if (!client.identity.isAuthenticated()) {
       return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.refusal();
     }

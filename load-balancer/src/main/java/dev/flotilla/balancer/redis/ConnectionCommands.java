@@ -61,6 +61,41 @@ final class ConnectionCommands {
         STALE,
         FAST,
         NO_CLUSTER);
+    registerHandshake(local);
+    // The key statistics of valkey-cli, such as --bigkeys, begin with READONLY.
+    local.add(
+        "READONLY",
+        1,
+        "Does nothing: every connection reads the newest state, and may write.",
+        (_, _) -> Reply.OK,
+        LOADING,
+        STALE,
+        FAST);
+    local.add(
+        "READWRITE", 1, "Does nothing, like READONLY.", (_, _) -> Reply.OK, LOADING, STALE, FAST);
+    table.group(CommandGroup.SERVER);
+    table.add(
+        "TIME",
+        1,
+        KeyPositions.NONE,
+        "Returns the time in seconds and microseconds.",
+        (context, _) -> time(context.now()),
+        LOADING,
+        STALE,
+        FAST);
+    table.container("ACL", "Tells who a connection is.");
+    local.add(
+        "ACL|WHOAMI",
+        2,
+        "Returns the connection's user.",
+        (client, _) -> Reply.bulk(client.identity.user()),
+        NOSCRIPT,
+        LOADING,
+        STALE);
+  }
+
+  /** Adds the commands that the Sentinel port has too. */
+  static void registerHandshake(LocalCommands local) {
     local.addWaiting(
         "AUTH [username] password",
         -2,
@@ -98,39 +133,9 @@ final class ConnectionCommands {
         CHANGES_CONNECTION,
         RUNS_IN_MULTI,
         RUNS_WHILE_SUBSCRIBED);
-    // The key statistics of valkey-cli, such as --bigkeys, begin with READONLY.
-    local.add(
-        "READONLY",
-        1,
-        "Does nothing: every connection reads the newest state, and may write.",
-        (_, _) -> Reply.OK,
-        LOADING,
-        STALE,
-        FAST);
-    local.add(
-        "READWRITE", 1, "Does nothing, like READONLY.", (_, _) -> Reply.OK, LOADING, STALE, FAST);
-    table.group(CommandGroup.SERVER);
-    table.add(
-        "TIME",
-        1,
-        KeyPositions.NONE,
-        "Returns the time in seconds and microseconds.",
-        (context, _) -> time(context.now()),
-        LOADING,
-        STALE,
-        FAST);
-    table.container("ACL", "Tells who a connection is.");
-    local.add(
-        "ACL|WHOAMI",
-        2,
-        "Returns the connection's user.",
-        (client, _) -> Reply.bulk(client.identity.user()),
-        NOSCRIPT,
-        LOADING,
-        STALE);
   }
 
-  private static Reply ping(List<ByteString> words) {
+  static Reply ping(List<ByteString> words) {
     if (words.size() > 2) {
       throw Errors.arity("ping");
     }
@@ -198,7 +203,7 @@ final class ConnectionCommands {
   }
 
   private static Reply greet(RedisClient client, RespVersion version, String name) {
-    if (!client.identity.isAuthenticated()) {
+    if (!client.identity.isAdmitted()) {
       return client.identity.lacksToken()
           ? Reply.error(
               "NOAUTH HELLO must be called with the client already authenticated, otherwise the"
@@ -208,6 +213,7 @@ final class ConnectionCommands {
     }
     client.version = version;
     client.name = name;
+    boolean isSentinel = client.port == PortKind.SENTINEL;
     return Reply.map(
         List.of(
             Reply.bulk("server"),
@@ -219,9 +225,9 @@ final class ConnectionCommands {
             Reply.bulk("id"),
             Reply.integer(client.id),
             Reply.bulk("mode"),
-            Reply.bulk("standalone"),
+            Reply.bulk(isSentinel ? "sentinel" : "standalone"),
             Reply.bulk("role"),
-            Reply.bulk("master"),
+            Reply.bulk(isSentinel ? "sentinel" : "master"),
             Reply.bulk("modules"),
             Reply.EMPTY_ARRAY));
   }

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.RedisSession;
@@ -19,7 +20,7 @@ final class RedisClient {
   final Channel channel;
   final ClientIdentity identity;
   final RedisSession session;
-  final boolean readsStale;
+  final PortKind port;
   final long connectedNanos;
 
   // Set by CLIENT SETNAME and SETINFO; empty = not set.
@@ -39,6 +40,7 @@ final class RedisClient {
   /** Not null while the client is a MONITOR. */
   @Nullable Runnable endMonitor;
 
+  private @Nullable SentinelSubscriptions sentinelSubscriptions;
   private boolean repliesOff;
   private int repliesToSkip;
 
@@ -49,14 +51,15 @@ final class RedisClient {
       Channel channel,
       ClientIdentity identity,
       SessionContext sessions,
-      boolean readsStale) {
+      PortKind port) {
     this.id = id;
     this.connection = connection;
     this.loop = loop;
     this.channel = channel;
     this.identity = identity;
-    this.session = new RedisSession(sessions, connection, identity::rights, readsStale);
-    this.readsStale = readsStale;
+    this.session =
+        new RedisSession(sessions, connection, identity::rights, port == PortKind.STALE_READS);
+    this.port = port;
     this.connectedNanos = sessions.environment().nanoTime();
     this.usedNanos = connectedNanos;
   }
@@ -91,8 +94,19 @@ final class RedisClient {
     return wanted;
   }
 
+  SentinelSubscriptions sentinelSubscriptions() {
+    if (sentinelSubscriptions == null) {
+      sentinelSubscriptions = new SentinelSubscriptions();
+    }
+    return sentinelSubscriptions;
+  }
+
+  Subscriber.Counts subscriptions() {
+    return sentinelSubscriptions == null ? session.subscriptions() : sentinelSubscriptions.counts();
+  }
+
   boolean isSubscriber() {
-    return session.subscriptions().hasAny();
+    return subscriptions().hasAny();
   }
 
   void stopMonitoring() {
@@ -104,6 +118,7 @@ final class RedisClient {
 
   void reset() {
     session.reset();
+    sentinelSubscriptions = null;
     stopMonitoring();
     identity.logOut();
     version = RespVersion.RESP2;

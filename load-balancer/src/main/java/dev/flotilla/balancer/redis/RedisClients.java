@@ -49,6 +49,12 @@ final class RedisClients {
   /** Guarded by itself. */
   private final Map<String, Integer> countByAddress = new HashMap<>();
 
+  /**
+   * A port without a login gets only half of the connections, so its clients cannot lock out the
+   * others. Guarded by {@link #countByAddress}.
+   */
+  private int anonymousCount;
+
   RedisClients(RedisOptions options, RedisHost host, List<CacheLoop> caches, RedisMetrics metrics) {
     this.options = options;
     this.host = host;
@@ -87,6 +93,10 @@ final class RedisClients {
     return options.legacyInfo();
   }
 
+  boolean isAnonymous(PortKind port) {
+    return port == PortKind.SENTINEL && options.anonymousSentinel();
+  }
+
   long uptimeNanos() {
     return host.nanoTime() - startNanos;
   }
@@ -111,9 +121,10 @@ final class RedisClients {
   }
 
   /** Counts a new connection until it closes, or refuses it if there are too many. */
-  boolean admit(Channel channel) {
+  boolean admit(Channel channel, PortKind port) {
     String address = hostOf(channel);
-    if (!tryCount(address)) {
+    int anonymous = isAnonymous(port) ? 1 : 0;
+    if (!tryCount(address, anonymous)) {
       noteClosed(CloseReason.TOO_MANY_CONNECTIONS, address);
       channel
           .writeAndFlush(Unpooled.wrappedBuffer(TOO_MANY))
@@ -121,28 +132,32 @@ final class RedisClients {
       return false;
     }
     metrics.accepted.increment();
-    channel.closeFuture().addListener(_ -> uncount(address));
+    channel.closeFuture().addListener(_ -> uncount(address, anonymous));
     return true;
   }
 
-  private boolean tryCount(String address) {
+  private boolean tryCount(String address, int anonymous) {
     int share = Math.max(1, maxConnections() / GateLimits.CALLER_SHARE);
     synchronized (countByAddress) {
       boolean overShare =
           countByAddress.getOrDefault(address, 0) >= share
               && !options.either().proxies().contains(address);
-      if (overShare || metrics.connections.get() >= maxConnections()) {
+      if (overShare
+          || anonymousCount + anonymous > maxConnections() / 2
+          || metrics.connections.get() >= maxConnections()) {
         return false;
       }
       metrics.connections.incrementAndGet();
+      anonymousCount += anonymous;
       countByAddress.merge(address, 1, Integer::sum);
       return true;
     }
   }
 
-  private void uncount(String address) {
+  private void uncount(String address, int anonymous) {
     synchronized (countByAddress) {
       metrics.connections.decrementAndGet();
+      anonymousCount -= anonymous;
       countByAddress.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1);
     }
   }
@@ -182,7 +197,7 @@ final class RedisClients {
         .thenApply(_ -> List.copyOf(answers.values()));
   }
 
-  private CompletableFuture<Void> forEach(Consumer<ClientConnection> action) {
+  CompletableFuture<Void> forEach(Consumer<ClientConnection> action) {
     return CompletableFuture.allOf(
         loops.stream().map(loop -> loop.forEach(action)).toArray(CompletableFuture[]::new));
   }

@@ -117,7 +117,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       ConnectionLoop loop,
       CommandService service,
       boolean tls,
-      boolean readsStale) {
+      PortKind port) {
     Gate gate = clients.host().gate();
     this.channel = channel;
     this.clients = clients;
@@ -132,10 +132,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     this.graceSinceNanos = now();
     this.records = new CommandRecords(gate.recorder(), clients.metrics(), now());
-    ClientIdentity identity = new ClientIdentity(gate, share, tls);
+    ClientIdentity identity = new ClientIdentity(gate, share, tls, clients.isAnonymous(port));
     SessionContext sessions = service.sessionsOn(loop);
-    this.client =
-        new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, readsStale);
+    this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
     this.memory = new ConnectionMemory(client, share, clients.spare(), reader);
     this.intake = new CommandIntake(client, clients, service, share, memory, reader);
     loop.add(this);
@@ -492,7 +491,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (!reader.isEmpty()) {
       reader.extendDeadline(now); // it is the balancer that does not read
     }
-    if (client.identity.isAuthenticated()) {
+    if (client.identity.isAdmitted()) {
       graceSinceNanos = now;
     } else if (isBlocked() || now - graceSinceNanos > LOGIN_NANOS) {
       close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);

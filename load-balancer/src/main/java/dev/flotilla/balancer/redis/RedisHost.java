@@ -5,6 +5,7 @@ import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.resp.Reply;
@@ -12,12 +13,14 @@ import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the port needs of its balancer.
  *
  * @param version Flotilla's
  * @param keys the number of sharded keys in the cluster, as last seen; it must not wait
+ * @param membership null in a cluster without the group {@code meta}
  */
 public record RedisHost(
     KvService router,
@@ -27,7 +30,8 @@ public record RedisHost(
     ClusterLoad load,
     String version,
     LongSupplier keys,
-    QuotaWatch quotas) {
+    QuotaWatch quotas,
+    @Nullable BalancerMembership membership) {
 
   long nanoTime() {
     return environment.ticker().nanoTime();

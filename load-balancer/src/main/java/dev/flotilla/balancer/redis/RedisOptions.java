@@ -10,13 +10,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listen the main port's address, certificates, proxies and drain timeout; null = none
  * @param stale the options of the port for stale reads; null = none
- * @param maxConnections the limit for both ports together; one address may have a quarter, unless
- *     it is a trusted proxy
+ * @param sentinel the options of the Sentinel port, which needs the main port; null = none
+ * @param anonymousSentinel whether the Sentinel port allows discovery without a token
+ * @param maxConnections the limit for all ports together; one address may have a quarter, unless it
+ *     is a trusted proxy
  * @param legacyInfo whether INFO reports memory and keys as release 0.5 did
  */
 public record RedisOptions(
     @Nullable HttpOptions listen,
     @Nullable HttpOptions stale,
+    @Nullable HttpOptions sentinel,
+    boolean anonymousSentinel,
     int maxConnections,
     boolean legacyInfo) {
   public static final int DEFAULT_CONNECTIONS = 10_000;

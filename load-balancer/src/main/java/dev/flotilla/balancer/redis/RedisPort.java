@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.http.HttpOptions;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.proto.task.Tasks;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledFuture;
@@ -37,7 +39,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Listens for Redis clients. The command engine is loaded when the first one connects. */
+/**
+ * Listens for Redis clients. The command engine is loaded when the first one connects, or at once
+ * if there is a Sentinel port.
+ */
 public final class RedisPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RedisPort.class);
 
@@ -67,6 +72,14 @@ public final class RedisPort implements AutoCloseable {
   /** Null until the first connection. */
   private volatile @Nullable CommandService service;
 
+  /** Null without a Sentinel port. It is set before {@link #service}. */
+  private volatile @Nullable CommandService sentinelService;
+
+  /** Null without a Sentinel port. */
+  private final @Nullable BalancerMembership membership;
+
+  private volatile boolean isolated;
+
   /** Confined to the first loop. */
   private @Nullable CompletableFuture<CommandService> loading;
 
@@ -75,6 +88,7 @@ public final class RedisPort implements AutoCloseable {
       throws IOException {
     this.options = options;
     this.host = host;
+    this.membership = options.sentinel() == null ? null : Objects.requireNonNull(host.membership());
     this.loop = loops.getFirst().loop();
     this.clients =
         new RedisClients(
@@ -83,10 +97,13 @@ public final class RedisPort implements AutoCloseable {
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {
       if (options.listen() != null) {
-        listeners.add(bind(options.listen(), false));
+        listeners.add(bind(options.listen(), PortKind.MAIN));
       }
       if (options.stale() != null) {
-        listeners.add(bind(options.stale(), true));
+        listeners.add(bind(options.stale(), PortKind.STALE_READS));
+      }
+      if (options.sentinel() != null) {
+        listeners.add(bind(options.sentinel(), PortKind.SENTINEL));
       }
     } catch (IOException e) {
       listeners.forEach(Channel::close);
@@ -111,10 +128,15 @@ public final class RedisPort implements AutoCloseable {
   public static RedisPort start(
       RedisOptions options, RedisHost host, List<CacheLoop> loops, MeterRegistry registry)
       throws IOException {
-    return new RedisPort(options, host, loops, registry);
+    RedisPort port = new RedisPort(options, host, loops, registry);
+    if (options.sentinel() != null) {
+      // A standby balancer gets its first clients in a failover, when they should not wait.
+      var _ = CompletableFuture.supplyAsync(port::load, port.loop).join().join();
+    }
+    return port;
   }
 
-  private Channel bind(HttpOptions listen, boolean readsStale) throws IOException {
+  private Channel bind(HttpOptions listen, PortKind kind) throws IOException {
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop, clients.loops().size() == 1 ? loop : loop.parent())
@@ -135,7 +157,7 @@ public final class RedisPort implements AutoCloseable {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    accept(channel, readsStale);
+                    accept(channel, kind);
                   }
                 })
             .bind(new InetSocketAddress(listen.host(), listen.port()))
@@ -160,22 +182,17 @@ public final class RedisPort implements AutoCloseable {
         return;
       }
       context.channel().config().setAutoRead(false);
-      if (loading == null) {
-        int port = options.either().port() != 0 ? options.either().port() : port();
-        loading =
-            CompletableFuture.supplyAsync(
-                () -> new CommandService(host, clients, workers, port), workers.brief());
-      }
       var _ =
-          loading.whenCompleteAsync(
-              (loaded, failure) -> {
-                if (failure != null) {
-                  log.error("event=redis-failed the commands cannot be loaded", failure);
-                }
-                service = loaded;
-                pass(context, (Channel) accepted);
-              },
-              loop);
+          load()
+              .whenCompleteAsync(
+                  (loaded, failure) -> {
+                    if (failure != null) {
+                      log.error("event=redis-failed the commands cannot be loaded", failure);
+                    }
+                    service = loaded;
+                    pass(context, (Channel) accepted);
+                  },
+                  loop);
     }
 
     private void pass(ChannelHandlerContext context, Channel accepted) {
@@ -188,11 +205,40 @@ public final class RedisPort implements AutoCloseable {
     }
   }
 
-  private void accept(Channel channel, boolean readsStale) {
-    CommandService loaded = service;
-    if (loaded == null || clients.isStopping()) {
+  private CompletableFuture<CommandService> load() {
+    if (loading == null) {
+      loading = CompletableFuture.supplyAsync(this::createServices, workers.brief());
+    }
+    return loading;
+  }
+
+  private CommandService createServices() {
+    int port = options.either().port() != 0 ? options.either().port() : port();
+    CommandService main = new CommandService(host, clients, workers, port);
+    if (membership != null) {
+      sentinelService = new CommandService(main, SentinelCommands.start(clients, membership));
+    }
+    return main;
+  }
+
+  /**
+   * Libraries try the next Sentinel after a closed connection, but many pass an error on to the
+   * application.
+   */
+  private boolean turnsAway(PortKind kind) {
+    return membership != null
+        && (membership.isIsolated()
+            || (kind == PortKind.SENTINEL
+                && !(membership.knowsRoster()
+                    && host.router().knowsLevel()
+                    && clients.hasRules())));
+  }
+
+  private void accept(Channel channel, PortKind kind) {
+    CommandService loaded = kind == PortKind.SENTINEL ? sentinelService : service;
+    if (loaded == null || clients.isStopping() || turnsAway(kind)) {
       channel.close();
-    } else if (clients.admit(channel)) {
+    } else if (clients.admit(channel, kind)) {
       channels.add(channel);
       channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
       if (tls != null) {
@@ -205,7 +251,7 @@ public final class RedisPort implements AutoCloseable {
               .orElseThrow();
       channel
           .pipeline()
-          .addLast(new RedisConnection(channel, clients, home, loaded, tls != null, readsStale));
+          .addLast(new RedisConnection(channel, clients, home, loaded, tls != null, kind));
     }
   }
 
@@ -213,7 +259,7 @@ public final class RedisPort implements AutoCloseable {
     return ((InetSocketAddress) listeners.getFirst().localAddress()).getPort();
   }
 
-  /** The port for stale reads if it is open, or else the main port. */
+  /** The open port that is last in the order of {@link PortKind}. */
   int lastPort() {
     return ((InetSocketAddress) listeners.getLast().localAddress()).getPort();
   }
@@ -232,7 +278,13 @@ public final class RedisPort implements AutoCloseable {
     if (loaded != null) {
       clients.engineLoop().execute(loaded::refresh);
     }
-    return clients.check();
+    if (membership != null && membership.isIsolated() != isolated) {
+      isolated = membership.isIsolated();
+      log.warn(
+          "event=balancer-isolation isolated={} Redis connections are closed while no group's majority answers",
+          isolated);
+    }
+    return isolated ? clients.closeAll() : clients.check();
   }
 
   /**

@@ -101,7 +101,10 @@ final class ServerInfo {
     this.port = port;
     byte[] id = new byte[20];
     host.environment().random().nextBytes(id);
-    this.runId = HexFormat.of().formatHex(id);
+    this.runId =
+        host.membership() == null
+            ? HexFormat.of().formatHex(id)
+            : host.membership().self().getRunId();
   }
 
   void register(LocalCommands local) {
@@ -194,7 +197,10 @@ final class ServerInfo {
 
   private CompletableFuture<Reply> info(RedisClient client, List<ByteString> words) {
     Viewer viewer =
-        new Viewer(client.session.database(), client.readsStale, client.identity.visibleSizes());
+        new Viewer(
+            client.session.database(),
+            client.port == PortKind.STALE_READS,
+            client.identity.visibleSizes());
     List<Section> selected = select(words);
     CompletableFuture<Void> counted =
         selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)

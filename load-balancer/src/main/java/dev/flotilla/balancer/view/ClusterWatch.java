@@ -4,6 +4,7 @@ import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.RouterEnvironment.Timer;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterEvent.Kind;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
@@ -62,6 +63,7 @@ public final class ClusterWatch implements AutoCloseable {
 
   private volatile Consumer<ClusterView> viewListener = _ -> {};
   private volatile Supplier<List<QuotaStatus>> quotas = List::of;
+  private volatile Supplier<List<BalancerSummary>> balancers = List::of;
 
   // Guarded by this.
   private final List<Watcher> watchers = new ArrayList<>();
@@ -117,6 +119,11 @@ public final class ClusterWatch implements AutoCloseable {
     quotas = source;
   }
 
+  /** Adds these balancers to each view. Call it before the start. */
+  public void showBalancers(Supplier<List<BalancerSummary>> source) {
+    balancers = source;
+  }
+
   /** Starts polling. */
   public void start() {
     poll();
@@ -145,7 +152,7 @@ public final class ClusterWatch implements AutoCloseable {
     }
     return through
         .fetchRecorded(service.groups(), known)
-        .thenApply(view -> view.withQuotas(quotas.get()));
+        .thenApply(view -> view.withQuotas(quotas.get()).withBalancers(balancers.get()));
   }
 
   /** The progress of changes at the last poll; empty before {@code meta} has been read. */

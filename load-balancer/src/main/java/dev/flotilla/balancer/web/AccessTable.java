@@ -56,6 +56,7 @@ final class AccessTable {
           rule("DELETE", "/api/nodes/{name}", OPERATE, 0),
           rule("POST", "/api/nodes/{name}/resume", OPERATE, 0),
           rule("POST", "/api/nodes/{name}/pause", OPERATE, 0),
+          rule("DELETE", "/api/balancers/{name}", OPERATE, 0),
           rule("GET", "/api/placement", OBSERVE, 0),
           rule("POST", "/api/placement", OPERATE, SMALL_BODY),
           rule("POST", "/api/placement/pause", OPERATE, 0),

@@ -59,7 +59,13 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     all.add(new RecordApi(calls).route());
     NodeReach nodes = new NodeReach(operator.admin(), services.service()::layout);
     all.addAll(
-        new Probes(services.service(), services.gate().access(), operator.watch(), nodes).routes());
+        new Probes(
+                services.service(),
+                services.gate().access(),
+                operator.watch(),
+                nodes,
+                () -> operator.membership() == null || operator.membership().reachesMajority())
+            .routes());
     this.routes = new Routes(all);
     this.direct = new Routes(all.stream().filter(BalancerWeb::isDirect).toList());
     this.mounted = all.stream().filter(route -> !isDirect(route)).toList();

@@ -25,6 +25,7 @@ import { address, currentPage, go, parameter, startRouter } from './router.js';
 import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
+import { drawBalancers } from './balancers.js';
 import { drawSites } from './sites.js';
 import { SizesView } from './sizes.js';
 import { slowPage } from './slow.js';
@@ -108,6 +109,7 @@ function drawAll() {
       toast(`There is no group ${wantedGroup}.`, 'warn');
     }
     wantedGroup = null;
+    draw('balancers', () => drawBalancers(snapshot));
     draw('sites', () => drawSites(snapshot));
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));

@@ -16,6 +16,7 @@ const MAX_GROUPS = 1024;
 const MAX_MEMBERS = 64;
 const MAX_FINDINGS = 100;
 const MAX_NODES = 4096;
+const MAX_BALANCERS = 256;
 const MAX_SITES = 64;
 const MAX_STEPS = 100;
 const MAX_TARGETS = 64;
@@ -161,6 +162,12 @@ function site(raw) {
   };
 }
 
+function balancer(raw) {
+  const from = object(raw);
+  const fields = ['name', 'state', 'version', 'http', 'redis', 'redisSentinel'];
+  return { ...Object.fromEntries(fields.map((field) => [field, text(from[field]) ?? ''])), masters: texts(from.masters) };
+}
+
 function step(raw) {
   const from = object(raw);
   return {
@@ -251,6 +258,7 @@ export function normalise(raw) {
     progress: progress(from.progress),
     spareNodes: texts(from.spareNodes),
     nodes: array(from.nodes, MAX_NODES).map(node),
+    balancers: array(from.balancers, MAX_BALANCERS).map(balancer),
     sites: array(from.sites, MAX_SITES).map(site),
     roundTrips: array(from.roundTrips, MAX_SITES * MAX_SITES).map(object),
     placement: placement(from.placement),

@@ -568,6 +568,7 @@ paths:
                 required: [reaches]
                 properties:
                   reaches: {type: boolean}
+                  minority: {type: boolean, description: Present if no group's majority answers.}
         "503": {description: "No node answers, so a proxy should choose another balancer.", content: *reach}
   /readyz:
     get:
@@ -622,6 +623,22 @@ paths:
                   sites: {$ref: "#/components/schemas/Sites"}
                   roundTrips: {$ref: "#/components/schemas/RoundTrips"}
                   restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
+                  balancers:
+                    type: array
+                    description: Below level 7, only the balancer that answers. The address of a closed port is empty.
+                    items:
+                      title: Balancer
+                      type: object
+                      properties:
+                        name: {type: string}
+                        state: {type: string, enum: [up, down, stopped]}
+                        sinceMillis: {type: integer, format: int64, description: When the state began; 0 if that is unknown.}
+                        version: {type: string}
+                        http: {type: string}
+                        etcd: {type: string}
+                        redis: {type: string}
+                        redisSentinel: {type: string}
+                        masters: {type: array, items: {type: string}, description: The Sentinel master names that point to this balancer.}
                   staleReadsMillis: {type: integer, format: int64, description: How old a read may be at this balancer's port `balancer.redis-stale`; absent if that is closed.}
                   backupTargets:
                     type: array
@@ -980,6 +997,27 @@ paths:
         "200": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NoSuchName"}
+        default: {$ref: "#/components/responses/ChangeFailed"}
+  /api/balancers/{name}:
+    delete:
+      summary: Forget a balancer that no longer runs
+      operationId: removeBalancer
+      tags: [Cluster]
+      parameters:
+        - $ref: "#/components/parameters/Name"
+      responses:
+        "200":
+          description: The balancer is no longer reported. It registers again if it starts.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [summary]
+                properties:
+                  summary: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "404": {$ref: "#/components/responses/NoSuchName"}
+        "409": {$ref: "#/components/responses/ChangeRefused"}
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/placement:
     get:

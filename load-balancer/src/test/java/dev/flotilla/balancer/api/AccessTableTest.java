@@ -78,6 +78,7 @@ final class AccessTableTest {
       GET /api/nodes         log-in no     no     no     yes      yes      yes
       DELETE /api/nodes/{name} log-in no     no     no     no       yes      yes
       POST /api/nodes/{name}/pause log-in no     no     no     no       yes      yes
+      DELETE /api/balancers/{name} log-in no     no     no     no       yes      yes
       GET /api/placement     log-in no     no     no     yes      yes      yes
       POST /api/placement    log-in no     no     no     no       yes      yes
       POST /api/placement/pause log-in no     no     no     no       yes      yes

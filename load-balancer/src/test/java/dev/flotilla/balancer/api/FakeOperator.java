@@ -4,13 +4,16 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoneLoad;
+import dev.flotilla.balancer.membership.TestBalancers;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.view.ClusterWatch;
 import dev.flotilla.balancer.view.Traffic;
 import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.AdminNodeCalls;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
@@ -30,10 +33,12 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.kv.v1.QuotaResult;
 import dev.flotilla.proto.kv.v1.QuotaUse;
+import dev.flotilla.proto.level.Levels;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -82,6 +87,22 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
     return new ClusterMonitor(this, System::currentTimeMillis, Duration.ofSeconds(1), false);
   }
 
+  /** The balancer b1 runs, and b2 is down. */
+  private BalancerMembership membership() {
+    TestBalancers balancers = new TestBalancers();
+    balancers.start("b1");
+    balancers.start("b2").kill();
+    balancers.pass(11_000);
+    RouterEnvironment environment = new RouterEnvironment(System::nanoTime, timer, new Random(1));
+    return new BalancerMembership(
+        TestBalancers.store(balancers.meta, environment),
+        TestBalancers.record("b1").build(),
+        () -> Levels.NEWEST,
+        () -> true,
+        environment,
+        () -> 0);
+  }
+
   private ClusterOperations operations() {
     return new ClusterOperations(meta, new AdminNodeCalls(this), System::currentTimeMillis);
   }
@@ -95,6 +116,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
         quotas,
         keyspace,
         operations(),
+        membership(),
         this,
         "test",
         null,
@@ -112,6 +134,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
         quotas,
         keyspace,
         operations(),
+        membership(),
         null,
         "test",
         null,

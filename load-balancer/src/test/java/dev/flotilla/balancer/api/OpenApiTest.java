@@ -298,6 +298,8 @@ final class OpenApiTest {
     change("delete /api/groups/{name}", "g4", "");
     change("delete /api/groups/{name}", "g3", "");
     change("delete /api/nodes/{name}", "n1", "");
+    change("delete /api/balancers/{name}", "b1", "");
+    change("delete /api/balancers/{name}", "b2", "");
     change("post /api/nodes/{name}/resume", "n1", "");
     change("post /api/nodes/{name}/pause", "n1", "");
     for (String operation : List.of("get /api/top", "get /api/slow", "delete /api/slow")) {

@@ -49,7 +49,8 @@ final class ProbesTest implements KvService {
   private WebResponse readiness() {
     ClusterWatch watch =
         new ClusterWatch(this, null, (_, _) -> () -> {}, () -> 0, () -> () -> null, _ -> {});
-    Probes probes = new Probes(this, new AccessControl(AccessSource.OPEN, null), watch, null);
+    Probes probes =
+        new Probes(this, new AccessControl(AccessSource.OPEN, null), watch, null, () -> true);
     return ((Handler.Blocking) probes.routes().getLast().handler()).handle(null);
   }
 

@@ -30,6 +30,7 @@ import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
@@ -77,6 +78,10 @@ final class TestRedisPort implements AutoCloseable {
   int maxOperations = 64;
   int maxConnections = 400;
   boolean followsValueLimit;
+  boolean anonymousSentinel;
+
+  /** Opens the Sentinel port, unless it is null. */
+  BalancerMembership membership;
 
   /** By default the least: 32 MiB in the gate, and as much to spare. */
   long memoryBytes = 1;
@@ -200,7 +205,8 @@ final class TestRedisPort implements AutoCloseable {
       // Without a quota it asks no group.
       QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(null), environment);
       host =
-          new RedisHost(cluster, feeds::watch, environment, gate, load, "test", () -> 42, quotas);
+          new RedisHost(
+              cluster, feeds::watch, environment, gate, load, "test", () -> 42, quotas, membership);
       List<CacheLoop> loops = new ArrayList<>();
       for (int i = 0; i < eventLoops; i++) {
         EventLoop loop = network.nextLoop();
@@ -221,7 +227,16 @@ final class TestRedisPort implements AutoCloseable {
       }
       port =
           RedisPort.start(
-              new RedisOptions(listen, listen, maxConnections, false), host, loops, registry);
+              new RedisOptions(
+                  listen,
+                  listen,
+                  membership == null ? null : listen,
+                  anonymousSentinel,
+                  maxConnections,
+                  false),
+              host,
+              loops,
+              registry);
       open.push(port);
       // Connections take the loops in turn. With several, the first three avoid the engine's.
       assertThat(network.nextLoop()).isSameAs(loops.getFirst().loop());
@@ -250,6 +265,12 @@ final class TestRedisPort implements AutoCloseable {
 
   RespSocket connect(Socket socket) throws IOException {
     RespSocket client = new RespSocket(socket, port().port());
+    open.push(client);
+    return client;
+  }
+
+  RespSocket connectToSentinel() throws IOException {
+    RespSocket client = new RespSocket(new Socket(), port().lastPort());
     open.push(client);
     return client;
   }

@@ -47,4 +47,24 @@ public record SessionContext(
     link.toEngine().execute(() -> arrived.complete(true));
     return result;
   }
+
+  /** The same context for a port with other commands. */
+  public SessionContext withTable(CommandTable other) {
+    return new SessionContext(
+        other,
+        maxValueBytes,
+        inputLimits,
+        largeMemory,
+        events,
+        environment,
+        link,
+        reads,
+        directSets,
+        lanes,
+        listing,
+        waiters,
+        idlePops,
+        broker,
+        trackedKeys);
+  }
 }

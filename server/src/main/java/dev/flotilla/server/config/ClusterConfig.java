@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  *     Otherwise such nodes wait for members that have the data
  * @param groups ascending by id
  * @param nodes ascending by id
+ * @param balancer the settings of all balancers, and the addresses of one that is not listed
+ * @param balancers those that the file lists by name
  */
 public record ClusterConfig(
     String clusterId,
@@ -44,6 +47,7 @@ public record ClusterConfig(
     List<Group> groups,
     List<Node> nodes,
     Balancer balancer,
+    List<NamedBalancer> balancers,
     Security security,
     Tuning tuning) {
 
@@ -140,10 +144,14 @@ public record ClusterConfig(
       @Setting(value = "0", min = "0", max = "9999999") int operationsPerSecond) {}
 
   /**
+   * @param name the name that this balancer registers; null = one made from its address
    * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
    * @param namespaces additional etcd API ports, for other groups
    * @param redis the port for Redis's clients; null = none
    * @param redisStale a second such port, whose reads may be a moment old; null = none
+   * @param redisSentinel the port that speaks Redis Sentinel's protocol; null = none
+   * @param sentinelMasters the master names at that port; empty = {@code mymaster}
+   * @param sentinelAnonymous whether that port allows discovery without a token
    * @param redisLegacyInfo whether INFO reports memory and keys as release 0.5 did
    * @param eventLoops the threads that serve connections; null = by the cores
    * @param hostNames the balancer's public host names; private names are always accepted
@@ -154,11 +162,15 @@ public record ClusterConfig(
    * @param auditRequired whether an action is refused when it cannot be logged
    */
   public record Balancer(
-      @Setting("127.0.0.1:8080") Endpoint http,
+      @Nullable String name,
+      @Setting(Balancer.DEFAULT_HTTP) Endpoint http,
       @Nullable Endpoint etcd,
       @Setting List<Namespace> namespaces,
       @Nullable Endpoint redis,
       @Nullable Endpoint redisStale,
+      @Nullable Endpoint redisSentinel,
+      @Setting List<String> sentinelMasters,
+      @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean sentinelAnonymous,
       @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean redisLegacyInfo,
       @Setting(min = "1", max = "64") @Nullable Integer eventLoops,
       @Setting List<String> hostNames,
@@ -167,14 +179,16 @@ public record ClusterConfig(
       @Nullable JwtSection jwt,
       AuditTrail.@Nullable Operations audit,
       @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean auditRequired) {
+    static final String DEFAULT_HTTP = "127.0.0.1:8080";
+
     public Balancer {
-      hostNames = hostNames.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+      hostNames = hostNames.stream().map(host -> host.toLowerCase(Locale.ROOT)).toList();
     }
 
     public static Balancer of(Endpoint http) {
       return new Balancer(
-          http, null, List.of(), null, null, false, null, List.of(), List.of(), null, null, null,
-          false);
+          null, http, null, List.of(), null, null, null, List.of(), false, false, null, List.of(),
+          List.of(), null, null, null, false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
@@ -191,12 +205,37 @@ public record ClusterConfig(
     }
 
     private Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd, @Nullable Endpoint newRedis) {
+      return as(
+          name,
+          new NamedBalancer("", newHttp, newEtcd, newRedis, redisStale, redisSentinel, namespaces));
+    }
+
+    /** This section's addresses. The name is empty if it has none. */
+    public NamedBalancer addresses() {
+      return new NamedBalancer(
+          name == null ? "" : name, http, etcd, redis, redisStale, redisSentinel, namespaces);
+    }
+
+    /** The master names that this balancer offers; none without a Sentinel port. */
+    public List<String> masterNames() {
+      if (redisSentinel == null) {
+        return List.of();
+      }
+      return sentinelMasters.isEmpty() ? List.of("mymaster") : sentinelMasters;
+    }
+
+    /** These settings with another name and other addresses. */
+    Balancer as(@Nullable String newName, NamedBalancer at) {
       return new Balancer(
-          newHttp,
-          newEtcd,
-          namespaces,
-          newRedis,
-          redisStale,
+          newName,
+          at.http,
+          at.etcd,
+          at.namespaces,
+          at.redis,
+          at.redisStale,
+          at.redisSentinel,
+          sentinelMasters,
+          sentinelAnonymous,
           redisLegacyInfo,
           eventLoops,
           hostNames,
@@ -225,6 +264,28 @@ public record ClusterConfig(
 
     public HostPort advertise() {
       return http.advertise();
+    }
+  }
+
+  /** An item of {@code balancers}, with the addresses of one balancer; see {@link Balancer}. */
+  public record NamedBalancer(
+      String name,
+      Endpoint http,
+      @Nullable Endpoint etcd,
+      @Nullable Endpoint redis,
+      @Nullable Endpoint redisStale,
+      @Nullable Endpoint redisSentinel,
+      @Setting List<Namespace> namespaces) {
+    /** All open ports, by their keys within the item. */
+    public Map<String, Endpoint> ports() {
+      Map<String, Endpoint> ports = new LinkedHashMap<>();
+      ports.put("http", http);
+      ports.computeIfAbsent("etcd", _ -> etcd);
+      namespaces.forEach(each -> ports.put("namespaces." + each.group + ".etcd", each.etcd));
+      ports.computeIfAbsent("redis", _ -> redis);
+      ports.computeIfAbsent("redis-stale", _ -> redisStale);
+      ports.computeIfAbsent("redis-sentinel", _ -> redisSentinel);
+      return ports;
     }
   }
 
@@ -345,12 +406,14 @@ public record ClusterConfig(
   /** All ports for Redis's clients, by their keys in the cluster file. */
   public Map<String, Endpoint> redisPorts() {
     Map<String, Endpoint> ports = new LinkedHashMap<>();
-    if (balancer.redis != null) {
-      ports.put("balancer.redis", balancer.redis);
-    }
-    if (balancer.redisStale != null) {
-      ports.put("balancer.redis-stale", balancer.redisStale);
-    }
+    balancer
+        .addresses()
+        .ports()
+        .forEach((key, port) -> {
+          if (key.startsWith("redis")) {
+            ports.put("balancer." + key, port);
+          }
+        });
     return ports;
   }
 
@@ -386,13 +449,21 @@ public record ClusterConfig(
     all.removeIf(node -> node.id() == added.id());
     all.add(added);
     return new ClusterConfig(
-        clusterId, directory, bootstrap, groups, all, balancer, security, tuning);
+        clusterId, directory, bootstrap, groups, all, balancer, balancers, security, tuning);
   }
 
   /** The same settings for other groups and nodes. */
   public ClusterConfig with(List<Group> otherGroups, List<Node> otherNodes) {
     return new ClusterConfig(
-        clusterId, directory, bootstrap, otherGroups, otherNodes, balancer, security, tuning);
+        clusterId,
+        directory,
+        bootstrap,
+        otherGroups,
+        otherNodes,
+        balancer,
+        balancers,
+        security,
+        tuning);
   }
 
   /** The control plane's own group. */
@@ -402,22 +473,22 @@ public record ClusterConfig(
 
   public ClusterConfig withBootstrap(boolean isNew) {
     return new ClusterConfig(
-        clusterId, directory, isNew, groups, nodes, balancer, security, tuning);
+        clusterId, directory, isNew, groups, nodes, balancer, balancers, security, tuning);
   }
 
   public ClusterConfig with(Balancer changed) {
     return new ClusterConfig(
-        clusterId, directory, bootstrap, groups, nodes, changed, security, tuning);
+        clusterId, directory, bootstrap, groups, nodes, changed, balancers, security, tuning);
   }
 
   public ClusterConfig with(Tuning changed) {
     return new ClusterConfig(
-        clusterId, directory, bootstrap, groups, nodes, balancer, security, changed);
+        clusterId, directory, bootstrap, groups, nodes, balancer, balancers, security, changed);
   }
 
   public ClusterConfig with(Security changed) {
     return new ClusterConfig(
-        clusterId, directory, bootstrap, groups, nodes, balancer, changed, tuning);
+        clusterId, directory, bootstrap, groups, nodes, balancer, balancers, changed, tuning);
   }
 
   /** Advertised gRPC addresses by node id. */
@@ -440,10 +511,9 @@ public record ClusterConfig(
   /** All names, in lower case, by which callers may address the cluster's HTTP ports. */
   public Set<String> hostNames() {
     Set<String> names = new HashSet<>(balancer.hostNames());
-    names.add(balancer.advertise().host().toLowerCase(Locale.ROOT));
-    etcdPorts()
-        .values()
-        .forEach(port -> names.add(port.etcd.advertise().host().toLowerCase(Locale.ROOT)));
+    Stream.concat(balancers.stream(), Stream.of(balancer.addresses()))
+        .flatMap(each -> each.ports().values().stream())
+        .forEach(port -> names.add(port.advertise().host().toLowerCase(Locale.ROOT)));
     nodes.forEach(node -> names.add(node.http().advertise().host().toLowerCase(Locale.ROOT)));
     return names;
   }

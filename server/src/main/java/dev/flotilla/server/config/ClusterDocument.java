@@ -5,7 +5,6 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterConfig.Group;
-import dev.flotilla.server.config.ClusterConfig.Namespace;
 import dev.flotilla.server.config.ClusterConfig.Node;
 import dev.flotilla.server.config.Tuning.Limits;
 import dev.flotilla.server.config.Tuning.Reads;
@@ -15,12 +14,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +32,7 @@ public record ClusterDocument(
     List<GroupEntry> groups,
     List<NodeEntry> nodes,
     ClusterConfig.Balancer balancer,
+    @Setting List<ClusterConfig.NamedBalancer> balancers,
     @Setting("loopback") ClusterConfig.Admin admin,
     @Setting("false") @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean insecure,
     ClusterConfig.@Nullable Tls tls,
@@ -97,6 +94,7 @@ public record ClusterDocument(
                     node.zone().isEmpty() ? null : node.zone()))
             .toList(),
         config.balancer(),
+        config.balancers(),
         config.security().admin(),
         config.security().insecure(),
         config.security().tls(),
@@ -176,33 +174,12 @@ public record ClusterDocument(
             allGroups,
             allNodes,
             balancer,
+            balancers,
             new ClusterConfig.Security(admin, insecure, tls),
             new Tuning(timings, limits, reads, placement));
     var _ = config.tuning().firstPlacement();
-    checkEtcdPorts(config);
-    checkAddresses(config);
+    PortChecks.check(config);
     return config;
-  }
-
-  private static void checkEtcdPorts(ClusterConfig config) {
-    if (config.balancer().etcd() != null && config.etcdGroup().isEmpty()) {
-      throw new InvalidSetting("balancer.etcd", "there is no group of the kind mvcc to serve");
-    }
-    Set<String> named = new HashSet<>();
-    for (Namespace namespace : config.balancer().namespaces()) {
-      String name = namespace.group();
-      String path = "balancer.namespaces." + name + ".group";
-      if (config
-          .group(name)
-          .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
-          .isEmpty()) {
-        throw new InvalidSetting(
-            path, "expected a group of the kind mvcc other than meta, found " + name);
-      }
-      if (!named.add(name)) {
-        throw new InvalidSetting(path, name + " is named twice");
-      }
-    }
   }
 
   /**
@@ -235,7 +212,7 @@ public record ClusterDocument(
     return NAME.matcher(text).matches();
   }
 
-  private static void checkName(String name, String path) {
+  static void checkName(String name, String path) {
     if (!isName(name)) {
       throw new InvalidSetting(
           path, "expected a name of letters, digits, dots and dashes, found \"" + name + "\"");
@@ -299,30 +276,5 @@ public record ClusterDocument(
           "port " + grpc.port() + " leaves no room for the HTTP port; name http as well");
     }
     return Endpoint.of(new HostPort(grpc.host(), port));
-  }
-
-  /** Others must be able to dial every advertised address, and reach only one socket there. */
-  private static void checkAddresses(ClusterConfig config) {
-    Map<String, Endpoint> sockets = new LinkedHashMap<>();
-    for (Node node : config.nodes()) {
-      sockets.put("nodes." + node.name() + ".grpc", node.grpc());
-      sockets.put("nodes." + node.name() + ".http", node.http());
-    }
-    sockets.put("balancer.http", config.balancer().http());
-    config.etcdPorts().forEach((path, port) -> sockets.put(path, port.etcd()));
-    sockets.putAll(config.redisPorts());
-    Map<HostPort, String> owners = new HashMap<>();
-    sockets.forEach((path, socket) -> {
-      HostPort address = socket.advertise();
-      if (address.isWildcard()) {
-        throw new InvalidSetting(
-            path,
-            "others cannot dial " + address + "; name under advertise the address they should use");
-      }
-      String other = owners.putIfAbsent(address, path);
-      if (other != null) {
-        throw new InvalidSetting(path, address + " is also the address of " + other);
-      }
-    });
   }
 }

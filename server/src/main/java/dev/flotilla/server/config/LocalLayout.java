@@ -118,6 +118,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         all,
         initialNodes(directory),
         ClusterConfig.Balancer.of(shifted(BALANCER_PORT)).withEtcd(shifted(ETCD_PORT)),
+        List.of(),
         ClusterConfig.Security.LOCAL,
         Tuning.DEFAULT);
   }
@@ -152,6 +153,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         allGroups,
         allNodes,
         stored.balancer().at(shifted(BALANCER_PORT), etcd),
+        stored.balancers(),
         stored.security(),
         stored.tuning());
   }
@@ -170,6 +172,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         all,
         stored.nodes(),
         stored.balancer(),
+        stored.balancers(),
         stored.security(),
         stored.tuning());
   }

@@ -118,6 +118,26 @@ public final class Overrides {
     return at(path) != null;
   }
 
+  /**
+   * Redirects the overrides of the ports in {@code balancer} to a listed balancer; null = drops
+   * them.
+   */
+  Overrides withPortsOf(@Nullable String listed) {
+    Map<String, String> newFlags = new LinkedHashMap<>(flags);
+    Map<String, String> variables = new TreeMap<>(environment);
+    for (String port : List.of("http", "etcd", "redis", "redis-stale", "redis-sentinel")) {
+      for (String key : List.of(port, port + ".listen", port + ".advertise")) {
+        String flag = newFlags.remove("balancer." + key);
+        String value = variables.remove(variable("balancer." + key));
+        if (listed != null) {
+          newFlags.computeIfAbsent("balancers." + listed + "." + key, _ -> flag);
+          variables.computeIfAbsent(variable("balancers." + listed + "." + key), _ -> value);
+        }
+      }
+    }
+    return new Overrides(newFlags, variables, ofCluster);
+  }
+
   /** The override for a path; null = none. */
   @Nullable Value at(String path) {
     String flag = flags.get(path);

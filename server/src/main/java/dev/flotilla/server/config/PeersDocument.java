@@ -95,6 +95,7 @@ public record PeersDocument(
                 "g1", 1, null, null, nodes.stream().map(ClusterDocument.NodeEntry::name).toList())),
         nodes,
         ClusterConfig.Balancer.of(balancer == null ? freeAddress() : balancer.http),
+        List.of(),
         admin,
         insecure,
         tls,

@@ -5,6 +5,7 @@ import dev.flotilla.server.ServerException.Reason;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.Pem;
 import java.io.IOException;
+import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the certificates that the cluster file names for a process. */
@@ -29,7 +30,7 @@ public final class ProcessCredentials {
   /**
    * Loads the credentials; returns null when the cluster has no TLS.
    *
-   * @param name of the process, as in {@code n1}
+   * @param name of the process, as in {@code n1} or {@code balancer/b1}
    * @throws ServerException when a file is missing or wrong
    */
   public static @Nullable Credentials load(ClusterConfig config, String name) {
@@ -38,7 +39,7 @@ public final class ProcessCredentials {
       return null;
     }
     try {
-      return Credentials.load(tls.files(name));
+      return Credentials.load(tls.files(name.replace('/', '-')));
     } catch (IOException e) {
       throw new ServerException(
           Reason.CONFIGURATION,
@@ -50,6 +51,19 @@ public final class ProcessCredentials {
                   + ", where ca.key is, and copy it here.",
           e);
     }
+  }
+
+  /** Loads a named balancer's own certificate, or the shared one if only that exists. */
+  public static @Nullable Credentials loadBalancer(ClusterConfig config) {
+    String name = config.balancer().name();
+    ClusterConfig.Tls tls = config.security().tls();
+    if (name == null || tls == null) {
+      return load(config, BALANCER);
+    }
+    boolean onlyShared =
+        !Files.exists(tls.files(BALANCER + "-" + name).certificate())
+            && Files.exists(tls.files(BALANCER).certificate());
+    return load(config, onlyShared ? BALANCER : BALANCER + "/" + name);
   }
 
   /** What to do about a certificate or key that exists but may not be read. */

@@ -9,10 +9,13 @@ import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.net.LocalHost;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.AccessFile;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.FileBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.config.Tuning;
@@ -20,8 +23,11 @@ import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -88,11 +94,12 @@ public final class BalancerInstance implements AutoCloseable {
       Operator operator,
       @Nullable Network network)
       throws IOException {
-    Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.BALANCER);
+    Credentials credentials = ProcessCredentials.loadBalancer(config);
     Tuning.Limits limits = config.tuning().limits();
     Integer eventLoops = config.balancer().eventLoops();
     return new BalancerOptions(
         FileLayout.of(config),
+        record(config.balancer()),
         http(config, config.balancer().listen(), credentials),
         etcd(config, credentials),
         redis(config, credentials),
@@ -115,6 +122,32 @@ public final class BalancerInstance implements AutoCloseable {
         network,
         eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops,
         ProcessSize.current().heapBytes() / (network == null ? CACHE_PART : SHARED_CACHE_PART));
+  }
+
+  /**
+   * Several unnamed balancers may advertise one address, such as a Service's, so their names come
+   * from where they listen.
+   */
+  private static BalancerRecord record(ClusterConfig.Balancer self) {
+    HostPort listen = self.listen();
+    String machine = LocalHost.name().orElse(listen.host());
+    boolean isOnEveryMachine =
+        listen.isWildcard() || Set.of("127.0.0.1", "::1", "localhost").contains(listen.host());
+    String place = isOnEveryMachine ? machine + ":" + listen.port() : listen.toString();
+    byte[] runId = new byte[20];
+    new SecureRandom().nextBytes(runId);
+    return BalancerRecord.newBuilder()
+        .setName(Objects.requireNonNullElse(self.name(), place))
+        .setNamed(self.name() != null)
+        .setRunId(HexFormat.of().formatHex(runId))
+        .setVersion(Version.text())
+        .setMachine(machine)
+        .setHttp(FileBalancers.advertised(self.http()))
+        .setEtcd(FileBalancers.advertised(self.etcd()))
+        .setRedis(FileBalancers.advertised(self.redis()))
+        .setRedisSentinel(FileBalancers.advertised(self.redisSentinel()))
+        .addAllMasters(self.masterNames())
+        .build();
   }
 
   private static HttpOptions http(
@@ -142,12 +175,15 @@ public final class BalancerInstance implements AutoCloseable {
       ClusterConfig config, @Nullable Credentials credentials) {
     ClusterConfig.Endpoint address = config.balancer().redis();
     ClusterConfig.Endpoint stale = config.balancer().redisStale();
+    ClusterConfig.Endpoint sentinel = config.balancer().redisSentinel();
     Integer connections = config.tuning().limits().redisConnections();
     return config.redisPorts().isEmpty()
         ? null
         : new RedisOptions(
             address == null ? null : http(config, address.listen(), credentials),
             stale == null ? null : http(config, stale.listen(), credentials),
+            sentinel == null ? null : http(config, sentinel.listen(), credentials),
+            config.balancer().sentinelAnonymous(),
             connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections,
             config.balancer().redisLegacyInfo());
   }

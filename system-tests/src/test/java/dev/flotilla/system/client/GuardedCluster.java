@@ -15,6 +15,7 @@ import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
+import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.system.cluster.SmallCluster;
@@ -55,6 +56,7 @@ final class GuardedCluster implements AutoCloseable {
   private BalancerOptions options() {
     return new BalancerOptions(
         FileLayout.of(cluster.config),
+        BalancerRecord.newBuilder().setName("test").build(),
         HttpOptions.of("127.0.0.1", 0, Duration.ZERO),
         List.of(),
         null,

@@ -38,6 +38,12 @@ final class DashboardSitesIT {
       soon(() -> assertThat(zones()).hasSize(5));
       assertThat(browser.findElement(By.id("sites")).isDisplayed()).isFalse();
 
+      soon(() ->
+          assertThat(window.rows("#balancer-list li[data-level=ok]"))
+              .singleElement()
+              .asString()
+              .contains("up", "HTTP " + cluster.config().balancer().advertise()));
+
       run("placement pause");
       run("placement set sites=east,central,west");
       soon(() ->

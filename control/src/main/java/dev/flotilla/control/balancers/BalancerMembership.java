@@ -1,0 +1,331 @@
+package dev.flotilla.control.balancers;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.meta.MetaFollower;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.proto.control.v1.BalancerRecord;
+import dev.flotilla.proto.control.v1.BalancerRecord.State;
+import dev.flotilla.proto.control.v1.SentinelMaster;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.task.PeriodicTask;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one balancer registered in {@code meta} under a lease, follows the roster, and commits the
+ * {@link RosterChanges} that are due. The public methods are thread-safe, and all state changes on
+ * the timer's thread.
+ */
+public final class BalancerMembership implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(BalancerMembership.class);
+
+  /** Sentinel clients wait for the lease of a dead master to expire. */
+  public static final int SENTINEL_LEASE_SECONDS = 2;
+
+  /** Without a Sentinel port only the status waits, and each renewal is a write to {@code meta}. */
+  private static final int LEASE_SECONDS = 10;
+
+  /**
+   * A former master keeps its clients this long, so that the Sentinels they ask next know the new
+   * one.
+   */
+  public static final long PROPAGATION_MILLIS = 100;
+
+  private static final int RENEWALS_PER_LEASE = 4;
+  private static final int MAX_ATTEMPTS = 5;
+  private static final long STARTUP_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /**
+   * Balancers that start together need a while to see each other, and to share the master names.
+   */
+  private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final MetaStore meta;
+  private final BalancerRecord self;
+  private final IntSupplier level;
+  private final BooleanSupplier reachesMajority;
+  private final RouterEnvironment environment;
+  private final LongSupplier wallMillis;
+  private final Executor serial;
+  private final PeriodicTask task;
+  private final List<Consumer<MasterSwitch>> listeners = new CopyOnWriteArrayList<>();
+
+  private final List<Consumer<BalancerRecord>> joinListeners = new CopyOnWriteArrayList<>();
+
+  private volatile @Nullable BalancerRoster roster;
+  private volatile @Nullable MetaFollower follower;
+  private volatile long renewedNanos;
+  private volatile boolean stopping;
+
+  /** The lease of the latest attempt to register; 0 = none yet. */
+  private long lease;
+
+  private boolean hasRegistered;
+  private long newUntilNanos;
+  private CompletableFuture<?> pendingWrite = CompletableFuture.allOf();
+
+  /** A master name points to another address. */
+  public record MasterSwitch(String name, SentinelMaster from, SentinelMaster to) {}
+
+  /**
+   * @param level gives the cluster's level; nothing is written below level 7
+   * @param reachesMajority tells whether a majority of some group answers this balancer
+   */
+  public BalancerMembership(
+      MetaStore meta,
+      BalancerRecord self,
+      IntSupplier level,
+      BooleanSupplier reachesMajority,
+      RouterEnvironment environment,
+      LongSupplier wallMillis) {
+    this.meta = meta;
+    this.self = self;
+    this.level = level;
+    this.reachesMajority = reachesMajority;
+    this.environment = environment;
+    this.wallMillis = wallMillis;
+    this.serial = work -> environment.timer().after(0, work);
+    this.task = environment.task("registration");
+    this.renewedNanos = now();
+    this.newUntilNanos = renewedNanos;
+  }
+
+  /** Registers the balancer. Its ports must be open, because clients may be sent there at once. */
+  public void start() {
+    follower = meta.follow(BalancerRoster.PREFIX, copy -> serial.execute(() -> learn(copy)));
+    serial.execute(this::tick);
+  }
+
+  /** Adds a listener, which is called after {@link #master} has changed and must not block. */
+  public void onSwitch(Consumer<MasterSwitch> listener) {
+    listeners.add(listener);
+  }
+
+  /** Adds a listener for balancers that start or return. It must not block. */
+  public void onJoin(Consumer<BalancerRecord> listener) {
+    joinListeners.add(listener);
+  }
+
+  public BalancerRecord self() {
+    return self;
+  }
+
+  public boolean knowsRoster() {
+    return roster != null;
+  }
+
+  /** The newest known roster. It stays as it is while {@code meta} has no leader. */
+  public BalancerRoster roster() {
+    return Objects.requireNonNullElse(roster, BalancerRoster.EMPTY);
+  }
+
+  /** Every balancer takes writes, so this one stands in until the name is first assigned. */
+  public SentinelMaster master(String name) {
+    return roster().master(name).orElseGet(() -> BalancerRoster.asMaster(self));
+  }
+
+  /** The roster's balancers. This one is always up, even if it cannot register. */
+  public List<BalancerSummary> statuses() {
+    BalancerRoster known = roster();
+    SortedMap<String, BalancerSummary> all = new TreeMap<>();
+    known.statuses().forEach(each -> all.put(each.name(), each));
+    if (!known.isAlive(self.getName())) {
+      all.put(self.getName(), known.status(self, true));
+    }
+    return List.copyOf(all.values());
+  }
+
+  /**
+   * True on the minority side of a partition, where any other balancer would serve at least as
+   * well.
+   */
+  public boolean isIsolated() {
+    return !hasRenewedLately() && !reachesMajority();
+  }
+
+  public boolean reachesMajority() {
+    return reachesMajority.getAsBoolean();
+  }
+
+  public boolean hasRenewedLately() {
+    return now() - renewedNanos <= leaseNanos();
+  }
+
+  private int leaseSeconds() {
+    return self.getMastersCount() > 0 ? SENTINEL_LEASE_SECONDS : LEASE_SECONDS;
+  }
+
+  private long leaseNanos() {
+    return TimeUnit.SECONDS.toNanos(leaseSeconds());
+  }
+
+  private long now() {
+    return environment.ticker().nanoTime();
+  }
+
+  private void tick() {
+    if (stopping) {
+      return;
+    }
+    environment
+        .timer()
+        .after(
+            roster == null || level.getAsInt() < Levels.V0_6
+                ? STARTUP_POLL_NANOS
+                : leaseNanos() / RENEWALS_PER_LEASE,
+            this::tick);
+    if (lease != 0) {
+      // A renewal does not wait for the previous one, which may be stuck at a silent leader.
+      var _ = task.start(() -> meta.renewLease(lease).thenComposeAsync(this::renewed, serial));
+    }
+    reconcile();
+  }
+
+  /**
+   * Reads the roster if {@code meta} has changed, because the follower may be polling a silent
+   * replica.
+   */
+  private CompletableFuture<Void> renewed(long revision) {
+    renewedNanos = now();
+    return revision > roster().revision() ? refresh() : CompletableFuture.allOf();
+  }
+
+  private CompletableFuture<Void> refresh() {
+    return meta.getAll(BalancerRoster.PREFIX).thenAcceptAsync(this::learn, serial);
+  }
+
+  private void learn(MetaCopy copy) {
+    boolean isFirst = roster == null;
+    if (!isFirst && copy.revision() <= roster().revision()) {
+      return;
+    }
+    Map<String, SentinelMaster> before = new LinkedHashMap<>();
+    self.getMastersList().forEach(name -> before.put(name, master(name)));
+    List<BalancerRecord> wereAlive = roster().alive();
+    boolean wasRegistered = changes().isRegistered();
+    roster = new BalancerRoster(copy);
+    hasRegistered |= changes().isRegistered();
+    if (wasRegistered && !changes().isRegistered() && roster().isAlive(self.getName())) {
+      log.warn(
+          "event=balancer-name-taken name={} another process has registered under this name",
+          self.getName());
+    }
+    before.forEach((name, from) -> {
+      if (!isFirst && !from.getRedis().equals(master(name).getRedis())) {
+        listeners.forEach(listener -> listener.accept(new MasterSwitch(name, from, master(name))));
+      }
+    });
+    roster().alive().stream()
+        .filter(each -> !wereAlive.contains(each) && !each.getName().equals(self.getName()))
+        .forEach(joined -> joinListeners.forEach(listener -> listener.accept(joined)));
+    reconcile();
+  }
+
+  private RosterChanges changes() {
+    return new RosterChanges(roster(), self, wallMillis.getAsLong());
+  }
+
+  private void reconcile() {
+    if (stopping || roster == null || !pendingWrite.isDone() || level.getAsInt() < Levels.V0_6) {
+      return;
+    }
+    // A process replaces a live registration only at its start, so two with one name do not fight.
+    if (!hasRegistered || !roster().isAlive(self.getName())) {
+      write(this::register);
+    } else {
+      changes()
+          .next(now() - newUntilNanos < 0)
+          .ifPresent(change -> write(() -> meta.commit(change)));
+    }
+  }
+
+  /** Starts a write. After a failure, the next tick decides anew. */
+  private void write(Supplier<CompletableFuture<?>> commit) {
+    pendingWrite = task.start(() -> commit.get().thenCompose(_ -> refresh()));
+    var _ = pendingWrite.thenRunAsync(this::reconcile, serial);
+  }
+
+  private CompletableFuture<?> register() {
+    // A balancer that returns from a failure may fail again, so it attracts no clients.
+    if (roster().find(self.getName()).filter(this::isReturnFromFailure).isEmpty()) {
+      newUntilNanos = now() + NEW_NANOS;
+    }
+    return meta.grantLease(leaseSeconds())
+        .thenComposeAsync(
+            granted -> {
+              lease = granted;
+              renewedNanos = now();
+              return meta.commit(changes().register(granted));
+            },
+            serial);
+  }
+
+  private boolean isReturnFromFailure(BalancerRecord earlier) {
+    return earlier.getMastersList().equals(self.getMastersList())
+        && (earlier.getState() == State.STATE_STARTED || earlier.getState() == State.STATE_DOWN);
+  }
+
+  /** Moves a master name to the next balancer, or fails with a {@link RefusedChange}. */
+  public CompletableFuture<Void> failOver(String name) {
+    return commit(changes -> changes.failOver(name), MAX_ATTEMPTS);
+  }
+
+  /** Forgets a balancer that has ended, or fails with a {@link RefusedChange}. */
+  public CompletableFuture<Void> remove(String name) {
+    return commit(changes -> changes.remove(name), MAX_ATTEMPTS);
+  }
+
+  private CompletableFuture<Void> commit(
+      Function<RosterChanges, MetaTransaction> change, int attempts) {
+    if (attempts == 0) {
+      throw RefusedChange.conflict("The balancers keep changing. Try again.");
+    }
+    return refresh()
+        .thenCompose(_ -> meta.commit(change.apply(changes())))
+        .thenCompose(revision -> revision.isPresent() ? refresh() : commit(change, attempts - 1));
+  }
+
+  /**
+   * Hands over the master names and deregisters. The result tells whether this balancer held a
+   * name.
+   */
+  public CompletableFuture<Boolean> leave() {
+    stopping = true;
+    return CompletableFuture.allOf()
+        .thenComposeAsync(_ -> pendingWrite.handle((_, _) -> changes()), serial)
+        .thenCompose(changes ->
+            changes.isRegistered()
+                ? commit(RosterChanges::leave, MAX_ATTEMPTS)
+                    .thenApply(_ -> !changes.roster().mastersOf(self).isEmpty())
+                : CompletableFuture.completedFuture(false));
+  }
+
+  /** Stops renewing. Without an earlier {@link #leave}, the others report this balancer as down. */
+  @Override
+  public void close() {
+    stopping = true;
+    task.close();
+    Optional.ofNullable(follower).ifPresent(MetaFollower::close);
+  }
+}

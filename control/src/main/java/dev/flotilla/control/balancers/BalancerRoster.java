@@ -1,0 +1,131 @@
+package dev.flotilla.control.balancers;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.proto.control.v1.BalancerRecord;
+import dev.flotilla.proto.control.v1.BalancerRecord.State;
+import dev.flotilla.proto.control.v1.SentinelMaster;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The balancers and the Sentinel master names that {@code meta} records, as of one revision.
+ * Immutable.
+ */
+public final class BalancerRoster {
+  // These keys are a stored format. Each of the last three is followed by a name.
+  public static final String PREFIX = "members/";
+  static final String RECORDS = PREFIX + "balancers/";
+  static final String LEASES = PREFIX + "alive/";
+  static final String MASTERS = PREFIX + "masters/";
+
+  public static final BalancerRoster EMPTY = new BalancerRoster(new MetaCopy(0, new TreeMap<>()));
+
+  private final MetaCopy copy;
+  private final SortedMap<String, BalancerRecord> records = new TreeMap<>();
+  private final SortedMap<String, SentinelMaster> masters = new TreeMap<>();
+
+  /**
+   * @param copy the keys under {@link #PREFIX}
+   */
+  public BalancerRoster(MetaCopy copy) {
+    this.copy = copy;
+    copy.entries().forEach((key, entry) -> parse(key, entry.value()));
+  }
+
+  private void parse(String key, ByteString value) {
+    try {
+      if (key.startsWith(RECORDS)) {
+        records.put(key.substring(RECORDS.length()), BalancerRecord.parseFrom(value));
+      } else if (key.startsWith(MASTERS)) {
+        masters.put(key.substring(MASTERS.length()), SentinelMaster.parseFrom(value));
+      }
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the key " + key + " of meta is damaged", e);
+    }
+  }
+
+  long revision() {
+    return copy.revision();
+  }
+
+  /** The revision of a key's last write, or 0 if the key is absent. */
+  long revisionOf(String key) {
+    MetaCopy.Entry entry = copy.entries().get(key);
+    return entry == null ? 0 : entry.revision();
+  }
+
+  /** All records by name, including those of removed balancers. */
+  public List<BalancerRecord> all() {
+    return List.copyOf(records.values());
+  }
+
+  public Optional<BalancerRecord> find(String name) {
+    return Optional.ofNullable(records.get(name));
+  }
+
+  public boolean isAlive(String balancer) {
+    return revisionOf(LEASES + balancer) != 0;
+  }
+
+  public List<BalancerRecord> alive() {
+    return records.values().stream().filter(each -> isAlive(each.getName())).toList();
+  }
+
+  /** The live balancers that offer to serve a master name. */
+  public List<BalancerRecord> candidates(String master) {
+    return alive().stream().filter(each -> each.getMastersList().contains(master)).toList();
+  }
+
+  /** Where a master name points. A dead balancer keeps the name until another takes it. */
+  public Optional<SentinelMaster> master(String name) {
+    return Optional.ofNullable(masters.get(name));
+  }
+
+  /** A number that grows whenever the master name moves. */
+  public long epochOf(String master) {
+    return revisionOf(MASTERS + master);
+  }
+
+  public List<String> mastersOf(BalancerRecord balancer) {
+    return balancer.getMastersList().stream()
+        .filter(name ->
+            master(name).filter(it -> it.getBalancer().equals(balancer.getName())).isPresent())
+        .toList();
+  }
+
+  static SentinelMaster asMaster(BalancerRecord balancer) {
+    return SentinelMaster.newBuilder()
+        .setBalancer(balancer.getName())
+        .setRedis(balancer.getRedis())
+        .setRunId(balancer.getRunId())
+        .build();
+  }
+
+  /** The balancers that have not been removed, by name. */
+  public List<BalancerSummary> statuses() {
+    return records.values().stream()
+        .filter(each -> each.getState() != State.STATE_REMOVED)
+        .map(each -> status(each, isAlive(each.getName())))
+        .toList();
+  }
+
+  BalancerSummary status(BalancerRecord record, boolean alive) {
+    String ended =
+        record.getState() == State.STATE_STOPPED ? BalancerSummary.STOPPED : BalancerSummary.DOWN;
+    boolean diedUnobserved = !alive && record.getState() == State.STATE_STARTED;
+    return new BalancerSummary(
+        record.getName(),
+        alive ? BalancerSummary.UP : ended,
+        diedUnobserved ? 0 : record.getSinceMillis(),
+        record.getVersion(),
+        record.getHttp(),
+        record.getEtcd(),
+        record.getRedis(),
+        record.getRedisSentinel(),
+        mastersOf(record));
+  }
+}

@@ -1,0 +1,38 @@
+package dev.flotilla.control.balancers;
+
+import java.util.List;
+
+/**
+ * A balancer as the status, the dashboard and {@code flotilla balancers} show it. The address of a
+ * closed port is empty.
+ *
+ * @param state {@link #UP}, {@link #DOWN} or {@link #STOPPED}
+ * @param sinceMillis when the state began; 0 = unknown
+ * @param masters the Sentinel master names that point to this balancer
+ */
+public record BalancerSummary(
+    String name,
+    String state,
+    long sinceMillis,
+    String version,
+    String http,
+    String etcd,
+    String redis,
+    String redisSentinel,
+    List<String> masters) {
+  public static final String UP = "up";
+  public static final String DOWN = "down";
+  public static final String STOPPED = "stopped";
+
+  public boolean runs() {
+    return state.equals(UP);
+  }
+
+  public boolean hasFailed() {
+    return state.equals(DOWN);
+  }
+
+  public BalancerSummary withState(String other) {
+    return new BalancerSummary(name, other, 0, version, http, etcd, redis, redisSentinel, masters);
+  }
+}

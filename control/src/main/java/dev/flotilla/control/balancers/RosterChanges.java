@@ -1,0 +1,194 @@
+package dev.flotilla.control.balancers;
+
+import static dev.flotilla.control.balancers.BalancerRoster.LEASES;
+import static dev.flotilla.control.balancers.BalancerRoster.MASTERS;
+import static dev.flotilla.control.balancers.BalancerRoster.RECORDS;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.operations.RefusedChange;
+import dev.flotilla.proto.control.v1.BalancerRecord;
+import dev.flotilla.proto.control.v1.BalancerRecord.State;
+import dev.flotilla.proto.control.v1.SentinelMaster;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Decides what one balancer writes to the roster. A transaction compares the revisions that its
+ * decision depends on, so only one of several competing balancers succeeds.
+ */
+record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis) {
+  /**
+   * An orchestrator replaces unnamed balancers under new addresses, so their records must expire.
+   */
+  static final long FORGET_UNNAMED_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+  /**
+   * Registers this balancer. It replaces one that has ended at the same address, as after a
+   * renaming.
+   */
+  MetaTransaction register(long lease) {
+    MetaTransaction change =
+        ended()
+            .filter(old -> !old.getName().equals(self.getName()) && isAtOwnAddress(old))
+            .findFirst()
+            .map(this::forget)
+            .orElseGet(MetaTransaction::new);
+    return setState(change, self, State.STATE_STARTED)
+        .put(LEASES + self.getName(), ByteString.EMPTY, lease);
+  }
+
+  private boolean isAtOwnAddress(BalancerRecord other) {
+    return other.getHttp().equals(self.getHttp())
+        && (!other.getNamed() || other.getMachine().equals(self.getMachine()));
+  }
+
+  /** False while the lease has expired, or a later process uses the same name. */
+  boolean isRegistered() {
+    return roster.alive().stream().anyMatch(each -> each.getRunId().equals(self.getRunId()));
+  }
+
+  /**
+   * The most urgent change that is due.
+   *
+   * @param isNew whether this balancer has just been started on purpose, and takes its share of
+   *     several master names
+   */
+  Optional<MetaTransaction> next(boolean isNew) {
+    if (!isRegistered()) {
+      return Optional.empty();
+    }
+    return self.getMastersList().stream()
+        .filter(name -> shouldTake(name, isNew))
+        .findFirst()
+        .map(name -> assign(new MetaTransaction(), name, BalancerRoster.asMaster(self)))
+        .or(this::markDown)
+        .or(this::forgetExpired);
+  }
+
+  private boolean shouldTake(String name, boolean isNew) {
+    Optional<BalancerRecord> holder =
+        roster.candidates(name).stream()
+            .filter(each -> roster.mastersOf(each).contains(name))
+            .findFirst();
+    if (holder.isEmpty()) {
+      return roster.candidates(name).stream().allMatch(each -> load(each) >= load(self));
+    }
+    if (holder.get().getName().equals(self.getName())) {
+      // After a quick restart, the name still has the earlier process's address and run id.
+      return !roster.master(name).orElseThrow().getRunId().equals(self.getRunId());
+    }
+    return isNew && load(holder.get()) > load(self) + 1;
+  }
+
+  private int load(BalancerRecord balancer) {
+    return roster.mastersOf(balancer).size();
+  }
+
+  private MetaTransaction assign(MetaTransaction change, String name, SentinelMaster to) {
+    Stream.of(MASTERS + name, LEASES + to.getBalancer())
+        .forEach(key -> change.ifRevision(key, roster.revisionOf(key)));
+    return change.put(MASTERS + name, to.toByteString());
+  }
+
+  private Optional<MetaTransaction> markDown() {
+    return ended()
+        .filter(each -> each.getState() == State.STATE_STARTED)
+        .findFirst()
+        .map(dead -> setState(ifUnchanged(RECORDS + dead.getName()), dead, State.STATE_DOWN));
+  }
+
+  private Optional<MetaTransaction> forgetExpired() {
+    return ended()
+        .filter(
+            each -> !each.getNamed() && nowMillis - each.getSinceMillis() >= FORGET_UNNAMED_MILLIS)
+        .findFirst()
+        .map(this::forget);
+  }
+
+  /** Hands over this balancer's master names, and records that it stops on purpose. */
+  MetaTransaction leave() {
+    if (!isRegistered()) {
+      return new MetaTransaction();
+    }
+    MetaTransaction change = ifUnchanged(LEASES + self.getName()).delete(LEASES + self.getName());
+    List<BalancerRecord> chosen = new ArrayList<>();
+    for (String name : roster.mastersOf(self)) {
+      successors(name).stream()
+          .min(Comparator.comparingInt(each -> load(each) + Collections.frequency(chosen, each)))
+          .ifPresent(to -> {
+            chosen.add(to);
+            assign(change, name, BalancerRoster.asMaster(to));
+          });
+    }
+    return setState(change, self, State.STATE_STOPPED);
+  }
+
+  /**
+   * @throws RefusedChange if no other balancer can serve the name
+   */
+  MetaTransaction failOver(String name) {
+    BalancerRecord to =
+        successors(name).stream()
+            .findFirst()
+            .orElseThrow(() -> RefusedChange.conflict("no other balancer serves " + name));
+    return assign(
+        new MetaTransaction(),
+        name,
+        BalancerRoster.asMaster(to).toBuilder().setForced(true).build());
+  }
+
+  /**
+   * The other candidates for a master name, in cyclic order, so that repeated failovers reach each.
+   */
+  private List<BalancerRecord> successors(String name) {
+    String holder = roster.master(name).map(SentinelMaster::getBalancer).orElse("");
+    return roster.candidates(name).stream()
+        .filter(each -> !each.getName().equals(holder))
+        .sorted(Comparator.comparing(each -> each.getName().compareTo(holder) < 0))
+        .toList();
+  }
+
+  /**
+   * @throws RefusedChange if the balancer is unknown or still runs
+   */
+  MetaTransaction remove(String name) {
+    BalancerRecord record =
+        roster
+            .find(name)
+            .orElseThrow(() ->
+                RefusedChange.notFound(
+                    "No balancer of that name has registered. If the cluster file lists it, remove it there."));
+    if (roster.isAlive(name)) {
+      throw RefusedChange.conflict("The balancer " + name + " still runs. Stop it first.");
+    }
+    return forget(record);
+  }
+
+  private MetaTransaction forget(BalancerRecord record) {
+    String key = RECORDS + record.getName();
+    return record.getNamed()
+        ? setState(ifUnchanged(key), record, State.STATE_REMOVED)
+        : ifUnchanged(key).delete(key);
+  }
+
+  private Stream<BalancerRecord> ended() {
+    return roster.all().stream()
+        .filter(each -> !roster.isAlive(each.getName()) && each.getState() != State.STATE_REMOVED);
+  }
+
+  private MetaTransaction setState(MetaTransaction change, BalancerRecord record, State state) {
+    return change.put(
+        RECORDS + record.getName(),
+        record.toBuilder().setState(state).setSinceMillis(nowMillis).build().toByteString());
+  }
+
+  private MetaTransaction ifUnchanged(String key) {
+    return new MetaTransaction().ifRevision(key, roster.revisionOf(key));
+  }
+}

@@ -1,0 +1,39 @@
+package dev.flotilla.control.cluster;
+
+import dev.flotilla.control.balancers.BalancerSummary;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import dev.flotilla.control.cluster.Finding.Runbook;
+import java.util.List;
+
+/**
+ * The part of a {@link Diagnosis} about balancers. Its findings are warnings, because the higher
+ * severity and the exit code of {@code flotilla status} mean that a group takes no writes.
+ */
+final class BalancerFindings {
+  private BalancerFindings() {}
+
+  static List<Finding> of(List<BalancerSummary> balancers) {
+    boolean anyRuns = balancers.stream().anyMatch(BalancerSummary::runs);
+    return balancers.stream()
+        .filter(each -> each.hasFailed() || !anyRuns)
+        .map(each -> finding(each, anyRuns))
+        .toList();
+  }
+
+  private static Finding finding(BalancerSummary balancer, boolean anyRuns) {
+    return new Finding(
+        Severity.WARN,
+        List.of(),
+        List.of(balancer.name()),
+        Phrase.of("{this balancer is|these balancers are} ")
+            .then(balancer.state())
+            .then(anyRuns ? "" : ", and no other serves HTTP, Redis or etcd clients"),
+        Phrase.of(
+            anyRuns
+                ? "start {it|them}, or if {it is|they are} gone for good, see flotilla balancers remove"
+                : "start a balancer"),
+        List.of(),
+        Runbook.BALANCER_MISSING,
+        balancer.sinceMillis());
+  }
+}

@@ -1,0 +1,130 @@
+package dev.flotilla.launcher.restart;
+
+import dev.flotilla.control.balancers.BalancerSummary;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.HostPort;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** Restarts the running balancers one at a time, and stops at the first that does not come back. */
+final class BalancerRestart {
+  private static final String BALANCER = "{balancer}";
+  private static final String HOST = "{host}";
+
+  /** What a restart observes and does. */
+  interface Ports {
+    List<BalancerSummary> balancers();
+
+    boolean isReady(BalancerSummary balancer);
+
+    void run(String command) throws InterruptedException;
+  }
+
+  private final String template;
+  private final Ports ports;
+  private final Poller poller;
+  private final Terminal terminal;
+  private final RestartOptions options;
+
+  BalancerRestart(
+      String template, Ports ports, Poller poller, Terminal terminal, RestartOptions options) {
+    this.template = template;
+    this.ports = ports;
+    this.poller = poller;
+    this.terminal = terminal;
+    this.options = options;
+  }
+
+  /**
+   * The balancers in the order of their restarts. Sentinel masters come last, so that clients move
+   * only once.
+   *
+   * @throws CommandFailure when a restart would leave the clients without a balancer
+   */
+  List<BalancerSummary> order() {
+    List<BalancerSummary> all = ports.balancers();
+    all.stream()
+        .filter(each -> !each.runs())
+        .forEach(each ->
+            terminal.problem(
+                "warning: the balancer %s is %s, and is not restarted"
+                    .formatted(each.name(), each.state())));
+    List<BalancerSummary> running =
+        all.stream()
+            .filter(BalancerSummary::runs)
+            .sorted(Comparator.comparingInt(each -> each.masters().size()))
+            .toList();
+    if (running.isEmpty() || (running.size() == 1 && !options.allowDowntime)) {
+      throw CommandFailure.noQuorum(
+          running.isEmpty()
+              ? "No balancer is known to run."
+              : "Only one balancer is known to run, so its clients would have none.",
+          "Nothing was restarted. See flotilla balancers"
+              + (running.isEmpty() ? "." : ", or add --allow-downtime."));
+    }
+    if (running.stream().map(this::commandFor).distinct().count() < running.size()) {
+      throw CommandFailure.usage(
+          "The command of --balancers is the same for several balancers.",
+          "Nothing was restarted. Tell them apart with {balancer} or {host}.");
+    }
+    return running;
+  }
+
+  String commandFor(BalancerSummary balancer) {
+    String host = HostPort.parse(balancer.http()).map(HostPort::host).orElse("");
+    return OperatorShell.fill(OperatorShell.fill(template, BALANCER, balancer.name()), HOST, host);
+  }
+
+  void run(List<BalancerSummary> order) throws InterruptedException {
+    for (BalancerSummary balancer : order) {
+      String name = balancer.name();
+      terminal.whenInterrupted(
+          "No further balancer is restarted, but "
+              + name
+              + " may be down; see flotilla balancers.");
+      await(
+          () ->
+              options.allowDowntime
+                  || order.stream()
+                      .anyMatch(other -> !other.equals(balancer) && ports.isReady(other)),
+          "No other balancer is ready to take the clients of " + name + ".");
+      long startedMillis =
+          find(name).filter(now -> now.sinceMillis() != 0).orElse(balancer).sinceMillis();
+      if (startedMillis == 0) {
+        terminal.problem(
+            "warning: "
+                + name
+                + " is not registered, so only the command's end shows that it has restarted");
+      }
+      terminal.progress("restarting the balancer " + name);
+      ports.run(commandFor(balancer));
+      // Below level 7 a balancer's start time is unknown, and readiness must suffice.
+      await(
+          () ->
+              find(name)
+                  .filter(now ->
+                      now.runs()
+                          && (startedMillis == 0
+                              || (now.sinceMillis() != 0 && now.sinceMillis() != startedMillis)))
+                  .filter(ports::isReady)
+                  .isPresent(),
+          "The balancer " + name + " has not restarted and become ready.");
+      terminal.line("The balancer " + name + " is restarted.");
+    }
+  }
+
+  private Optional<BalancerSummary> find(String name) {
+    return ports.balancers().stream().filter(each -> each.name().equals(name)).findFirst();
+  }
+
+  private void await(BooleanSupplier condition, String otherwise) throws InterruptedException {
+    if (!poller.until(condition, options.timeout, RestartSteps.POLL_MILLIS)) {
+      throw CommandFailure.noQuorum(
+          otherwise, "No further balancer is restarted. See flotilla balancers.");
+    }
+  }
+}

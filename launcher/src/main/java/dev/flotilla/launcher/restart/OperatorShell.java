@@ -1,0 +1,83 @@
+package dev.flotilla.launcher.restart;
+
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/** Runs an operator's shell command with a timeout, and shows the end of its output if it fails. */
+record OperatorShell(Duration timeout) {
+  /** Processes name themselves, so a name must mean nothing to a shell, nor look like an option. */
+  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9:_][A-Za-z0-9.:_%-]*");
+
+  private static final int SHOWN_BYTES = 2_000;
+  private static final long POLL_MILLIS = 20;
+
+  static String fill(String command, String placeholder, String value) {
+    if (command.contains(placeholder) && !PLAIN.matcher(value).matches()) {
+      throw CommandFailure.failed(
+          "'%s' cannot stand for %s in a shell command.".formatted(value, placeholder), "");
+    }
+    return command.replace(placeholder, value);
+  }
+
+  /**
+   * @param meanwhile is called repeatedly while the command runs
+   */
+  void run(String command, Runnable meanwhile) throws InterruptedException {
+    try {
+      // Not a pipe, which would break under a server that the command leaves running.
+      Path output = Files.createTempFile("flotilla-restart", ".out");
+      try {
+        run(command, output, meanwhile);
+      } finally {
+        Files.deleteIfExists(output);
+      }
+    } catch (IOException e) {
+      throw CommandFailure.failed("Cannot run %s: %s.".formatted(command, e.getMessage()), "", e);
+    }
+  }
+
+  private void run(String command, Path output, Runnable meanwhile)
+      throws IOException, InterruptedException {
+    Process process =
+        new ProcessBuilder("sh", "-c", command)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    process.getOutputStream().close();
+    boolean ended =
+        Poller.SYSTEM.until(
+            () -> {
+              meanwhile.run();
+              return !process.isAlive();
+            },
+            timeout,
+            POLL_MILLIS);
+    if (!ended) {
+      ProcessHandle[] children = process.descendants().toArray(ProcessHandle[]::new);
+      process.destroyForcibly();
+      for (ProcessHandle child : children) {
+        child.destroy();
+      }
+    }
+    if (!ended || process.exitValue() != 0) {
+      String outcome =
+          ended ? "ended with exit code " + process.exitValue() : "did not end in time";
+      throw CommandFailure.failed(
+          "The command %s: %s%n%s".formatted(outcome, command, tail(output)).strip(), "");
+    }
+  }
+
+  private static String tail(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(Math.max(0, Files.size(file) - SHOWN_BYTES));
+      return new String(in.readNBytes(SHOWN_BYTES), StandardCharsets.UTF_8);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package dev.flotilla.balancer;
+
+import dev.flotilla.balancer.view.ClusterWatch;
+import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.control.balancers.BalancerMembership.MasterSwitch;
+import dev.flotilla.control.cluster.ClusterEvent.Kind;
+import dev.flotilla.control.cluster.ClusterEvent.Severity;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a balancer's membership, reports it in the status and the metrics, and ends it before the
+ * ports close.
+ */
+final class MemberLifecycle implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(MemberLifecycle.class);
+
+  /** When a whole cluster stops, {@code meta} may be gone already. */
+  private static final long LEAVE_MILLIS = 500;
+
+  /** A handover of master names may have to wait for an election in {@code meta}. */
+  private static final long HANDOVER_MILLIS = 2_000;
+
+  private final BalancerMembership membership;
+
+  private MemberLifecycle(BalancerMembership membership) {
+    this.membership = membership;
+  }
+
+  static MemberLifecycle start(
+      BalancerMembership membership, ClusterWatch watch, PrometheusRegistry registry) {
+    watch.showBalancers(membership::statuses);
+    membership.onSwitch(change -> report(change, watch));
+    GaugeWithCallback.builder()
+        .name("flotilla_balancer_member_up")
+        .help(
+            "Whether a registered balancer holds its lease. One that was stopped on purpose is absent.")
+        .labelNames("balancer")
+        .callback(row ->
+            membership.statuses().stream()
+                .filter(each -> each.runs() || each.hasFailed())
+                .forEach(each -> row.call(each.runs() ? 1 : 0, each.name())))
+        .register(registry);
+    membership.start();
+    return new MemberLifecycle(membership);
+  }
+
+  private static void report(MasterSwitch change, ClusterWatch watch) {
+    String from = change.from().getBalancer();
+    String to = change.to().getBalancer();
+    log.info("event=sentinel-master-switched master={} from={} to={}", change.name(), from, to);
+    watch.report(
+        Kind.TOPOLOGY,
+        Severity.INFO,
+        null,
+        null,
+        "The Sentinel master %s moved from %s to %s.".formatted(change.name(), from, to));
+  }
+
+  @Override
+  public void close() {
+    long timeout = membership.self().getMastersCount() > 0 ? HANDOVER_MILLIS : LEAVE_MILLIS;
+    if (membership
+        .leave()
+        .orTimeout(timeout, TimeUnit.MILLISECONDS)
+        .exceptionally(_ -> false)
+        .join()) {
+      new CompletableFuture<Boolean>()
+          .completeOnTimeout(true, BalancerMembership.PROPAGATION_MILLIS, TimeUnit.MILLISECONDS)
+          .join();
+    }
+    membership.close();
+  }
+}

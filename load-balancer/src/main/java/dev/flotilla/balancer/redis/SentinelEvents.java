@@ -1,0 +1,135 @@
+package dev.flotilla.balancer.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.control.balancers.BalancerMembership.MasterSwitch;
+import dev.flotilla.proto.control.v1.BalancerRecord;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Tells Sentinel clients about changes of the balancers, and runs their SUBSCRIBE and UNSUBSCRIBE.
+ */
+final class SentinelEvents {
+  private final RedisClients clients;
+  private final BalancerMembership membership;
+
+  /** The master names that have moved since this process started. */
+  private final Set<String> moved = new ConcurrentSkipListSet<>();
+
+  SentinelEvents(RedisClients clients, BalancerMembership membership) {
+    this.clients = clients;
+    this.membership = membership;
+  }
+
+  void start(LocalCommands local) {
+    local.table().group(CommandGroup.PUBSUB);
+    register(local, "", false);
+    register(local, "P", true);
+    membership.onSwitch(this::switched);
+    membership.onJoin(this::joined);
+  }
+
+  private void register(LocalCommands local, String prefix, boolean patterns) {
+    local.add(
+        prefix + "SUBSCRIBE event [event ...]",
+        -2,
+        "Receives events.",
+        (client, words) ->
+            send(
+                client,
+                subscribe(
+                    client.sentinelSubscriptions(), patterns, words.subList(1, words.size()))),
+        CommandFlag.RUNS_WHILE_SUBSCRIBED);
+    local.add(
+        prefix + "UNSUBSCRIBE [event [event ...]]",
+        -1,
+        "Ends subscriptions.",
+        (client, words) ->
+            send(
+                client,
+                client
+                    .sentinelSubscriptions()
+                    .unsubscribe(patterns, words.subList(1, words.size()))),
+        CommandFlag.RUNS_WHILE_SUBSCRIBED);
+  }
+
+  private List<Reply> subscribe(
+      SentinelSubscriptions own, boolean patterns, List<ByteString> names) {
+    boolean isFirst = !own.counts().hasAny();
+    List<Reply> pushes = new ArrayList<>(own.subscribe(patterns, names));
+    pushes.addAll(own.missed(membership::master));
+    if (isFirst) {
+      // Lettuce asks for the master only after an event, even when it has just reconnected.
+      moved.forEach(
+          name -> pushes.addAll(own.messages("+reset-master", "master " + describe(name))));
+    }
+    return pushes;
+  }
+
+  /** A command has one reply, so all pushes before the last are sent ahead of it. */
+  private static Reply send(RedisClient client, List<Reply> pushes) {
+    pushes.subList(0, pushes.size() - 1).forEach(client.connection::push);
+    return pushes.getLast();
+  }
+
+  private void switched(MasterSwitch change) {
+    moved.add(change.name());
+    publish(subscriptions -> subscriptions.messages(change));
+    BalancerRecord self = membership.self();
+    if (change.to().getForced()
+        && change.from().getRunId().equals(self.getRunId())
+        && membership.roster().mastersOf(self).isEmpty()) {
+      var _ =
+          clients
+              .engineLoop()
+              .eventLoop
+              .schedule(this::drain, BalancerMembership.PROPAGATION_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /** Most libraries ask a Sentinel again only when their connection closes. */
+  private void drain() {
+    var _ =
+        clients.forEach(connection -> {
+          if (connection.client().port == PortKind.MAIN) {
+            connection.finish(null);
+          }
+        });
+  }
+
+  private void joined(BalancerRecord other) {
+    for (String name : membership.self().getMastersList()) {
+      if (other.getMastersList().contains(name)) {
+        String text =
+            "sentinel %s %s @ %s"
+                .formatted(
+                    other.getRunId(),
+                    SentinelReplies.spaced(other.getRedisSentinel()),
+                    describe(name));
+        publish(subscriptions -> subscriptions.messages("+sentinel", text));
+      }
+    }
+  }
+
+  private String describe(String master) {
+    return master + " " + SentinelReplies.spaced(membership.master(master).getRedis());
+  }
+
+  private void publish(Function<SentinelSubscriptions, List<Reply>> messages) {
+    var _ =
+        clients.forEach(connection -> {
+          RedisClient client = connection.client();
+          if (client.port == PortKind.SENTINEL && client.identity.isAdmitted()) {
+            messages.apply(client.sentinelSubscriptions()).forEach(connection::push);
+          }
+        });
+  }
+}
