@@ -45,6 +45,17 @@ final class ClientCommands {
   }
 
   void register(LocalCommands local) {
+    registerCommon(local);
+    local.add(
+        "CLIENT|NO-TOUCH (ON | OFF)",
+        3,
+        "Is refused while a quota evicts keys of the port, because each read then counts as a use.",
+        this::setNoTouch,
+        PLAIN);
+  }
+
+  /** Registers the subcommands that do not concern keys, which the Sentinel port has too. */
+  void registerCommon(LocalCommands local) {
     local.table().group(CommandGroup.CONNECTION).container("CLIENT", "Manages connections.");
     local.add(
         "CLIENT|ID",
@@ -82,12 +93,6 @@ final class ClientCommands {
         "Makes the connection the last to be closed when memory runs out. It needs the privilege `operate`.",
         ClientCommands::setNoEvict,
         OF_OTHERS);
-    local.add(
-        "CLIENT|NO-TOUCH (ON | OFF)",
-        3,
-        "Is refused while a quota evicts keys of the port, because each read then counts as a use.",
-        this::setNoTouch,
-        PLAIN);
     local.add(
         "CLIENT|INFO",
         2,

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,12 +37,6 @@ import org.jspecify.annotations.Nullable;
  * elections.
  */
 final class SentinelCommands {
-  /**
-   * What needs a login even where anonymous discovery is allowed, besides the administrative
-   * commands.
-   */
-  private static final Set<String> NOT_ANONYMOUS = Set.of("client|no-touch");
-
   private static final List<String> RECONFIGURATIONS =
       List.of("MONITOR", "REMOVE", "SET", "RESET", "CONFIG", "FLUSHCONFIG");
 
@@ -70,7 +63,7 @@ final class SentinelCommands {
 
   /** The error that a command gets instead of running, or null. */
   static @Nullable Reply refusal(RedisClient client, CommandSpec spec, List<ByteString> words) {
-    boolean needsLogin = spec.has(CommandFlag.ADMIN) || NOT_ANONYMOUS.contains(spec.name());
+    boolean needsLogin = spec.has(CommandFlag.ADMIN);
     if (!(needsLogin ? client.identity.isAuthenticated() : client.identity.isAdmitted())) {
       return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.refusal();
     }
@@ -82,7 +75,7 @@ final class SentinelCommands {
   }
 
   private void registerConnection() {
-    new ClientCommands(clients).register(local);
+    new ClientCommands(clients).registerCommon(local);
     ConnectionCommands.registerHandshake(local);
     local.add(
         "PING [message]",

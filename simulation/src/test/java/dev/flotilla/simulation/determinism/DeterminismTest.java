@@ -118,6 +118,17 @@ final class DeterminismTest {
             + " java/util/concurrent/CompletableFuture.supplyAsync(Ljava/util/function/Supplier;"
             + "Ljava/util/concurrent/Executor;)Ljava/util/concurrent/CompletableFuture;",
         "is given an executor, and the simulator's runs each task at once");
+    for (String stage :
+        List.of(
+            "thenAcceptAsync(Ljava/util/function/Consumer;",
+            "thenComposeAsync(Ljava/util/function/Function;",
+            "thenRunAsync(Ljava/lang/Runnable;")) {
+      HARMLESS.put(
+          "dev/flotilla/control/balancers/BalancerMembership uses java/util/concurrent/CompletableFuture."
+              + stage
+              + "Ljava/util/concurrent/Executor;)Ljava/util/concurrent/CompletableFuture;",
+          "runs on the timer that it is given");
+    }
   }
 
   private final SortedMap<String, ClassModel> ours = ours();
