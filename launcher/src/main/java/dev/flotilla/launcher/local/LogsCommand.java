@@ -98,7 +98,7 @@ public final class LogsCommand implements Callable<Integer> {
     if (lines < 0) {
       throw CommandFailure.usage("--lines must be 0 or more, found " + lines, "");
     }
-    Path directory = clusterOption.directory().resolve("logs");
+    Path directory = clusterOption.logDirectory();
     String selector = name == null ? LogSession.LOG : name.equals(AUDIT) ? LogSession.AUDIT : name;
     Predicate<String> matches = line -> line.contains(grep);
     try (LogSession session =

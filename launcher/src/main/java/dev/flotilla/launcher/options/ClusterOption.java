@@ -123,6 +123,13 @@ public final class ClusterOption {
     return file.map(named -> named.resolveSibling("")).orElseGet(() -> Path.of(text()));
   }
 
+  /** Returns where this machine's processes write their logs. */
+  public Path logDirectory() {
+    return file().filter(named -> !named.endsWith(DataDirectory.CONFIG_NAME)).isPresent()
+        ? config().logDirectory()
+        : directory().resolve("logs");
+  }
+
   /**
    * The given cluster file, or the one in the given data directory.
    *

@@ -54,6 +54,24 @@ class LogsCommandTest {
   }
 
   @Test
+  void aClusterFileLeadsToItsLogs() throws IOException {
+    write("n1.log", at(1, "one"));
+    Path file = Files.createDirectory(directory.resolve("etc")).resolve("cluster.yaml");
+    Files.writeString(
+        file,
+        """
+        cluster: shop
+        data-dir: ..
+        groups: [{name: g1, nodes: [n1]}]
+        nodes: [{name: n1, grpc: "127.0.0.1:7001"}]
+        """);
+    assertThat(run.run(new LogsCommand(run.terminal), "--cluster", file.toString()))
+        .as(run::err)
+        .isEqualTo(ExitCode.DONE);
+    assertThat(run.out()).isEqualTo(at(1, "one"));
+  }
+
+  @Test
   void severalLogsSayWhoseALineIs() throws IOException {
     write("n1.log", at(1, "one"));
     write("balancer.log", at(2, "two"));
