@@ -95,6 +95,12 @@ public final class KvBulkLoad implements AutoCloseable {
     restore.finish(state);
   }
 
+  /** Uses up a group's records as {@link #build} does, but only names the duplicates. */
+  public void findDuplicates(int group, Consumer<ByteString> duplicates) {
+    Deduplicator unique = new Deduplicator((_, _) -> {}, duplicates);
+    records.drain(group, (key, value) -> unique.add(key, RecordKind.of(key).parse(value)));
+  }
+
   @Override
   public void close() {
     records.close();

@@ -52,11 +52,14 @@ final class LocalRestore {
   /**
    * Checks the options, the directory and the backup, and changes nothing.
    *
-   * @param fresh whether the directory's data is about to be deleted
+   * @param replacement the limits of the cluster that is about to replace the directory's data;
+   *     null without {@code --fresh}
    * @return what the new cluster needs; null without {@code --restore}
    */
-  DataDirectory.@Nullable Restoring check(DataDirectory directory, boolean fresh)
+  DataDirectory.@Nullable Restoring check(
+      DataDirectory directory, Tuning.@Nullable Limits replacement)
       throws IOException, InterruptedException {
+    boolean fresh = replacement != null;
     boolean interrupted = directory.isRestoring();
     boolean hasCluster = Files.exists(directory.configFile());
     if (targets.isEmpty()) {
@@ -77,12 +80,21 @@ final class LocalRestore {
           "Start that one without --restore, choose another --data-dir, or delete it with --fresh.");
     }
     // The cluster that is about to be deleted may be the last whole copy.
-    return describe(hasCluster && !interrupted);
+    return describe(
+        replacement != null && hasCluster && !interrupted
+            ? command(
+                "--describe",
+                "--output=json",
+                "--read-data=true",
+                "--work-dir=" + directory.restoreFolder(),
+                "--key-bytes=" + replacement.keyBytes(),
+                "--value-bytes=" + replacement.maxValueBytes())
+            : command("--describe", "--output=json"));
   }
 
-  private DataDirectory.Restoring describe(boolean readData)
+  private DataDirectory.Restoring describe(ProcessBuilder command)
       throws IOException, InterruptedException {
-    Process process = command("--describe", "--read-data=" + readData, "--output=json").start();
+    Process process = command.start();
     // Any number of warnings may precede the answer, which is the last line.
     Deque<String> lines = new ArrayDeque<>(List.of(""));
     process

@@ -184,7 +184,7 @@ public final class StartCommand implements Callable<Integer> {
     String script = StartScript.require(dependencies.script(), "flotilla start");
     Preflight.requireFreePorts(layout, up.overrides());
     if (up.fresh) {
-      var _ = up.restore.check(directory, true);
+      var _ = up.checkRestore(directory);
       // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
         if (UpCommand.clearFor(up, directory) && !output.json()) {

@@ -110,7 +110,7 @@ public final class UpCommand implements Callable<Integer> {
     if (options.processes) {
       StartScript.require(StartScript.path(), "--processes"); // before anything is deleted
     }
-    DataDirectory.Restoring backup = options.restore.check(directory, options.fresh);
+    DataDirectory.Restoring backup = options.checkRestore(directory);
     if (options.fresh && clearFor(options, directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);

@@ -5,6 +5,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -215,5 +216,13 @@ public final class UpOptions {
         .filter(option -> !Boolean.FALSE.equals(option.getValue()))
         .distinct()
         .toList();
+  }
+
+  /** See {@link LocalRestore#check}. */
+  DataDirectory.@Nullable Restoring checkRestore(DataDirectory directory)
+      throws IOException, InterruptedException {
+    return restore.check(
+        directory,
+        fresh ? directory.preview(layout(), secure, overrides()).tuning().limits() : null);
   }
 }

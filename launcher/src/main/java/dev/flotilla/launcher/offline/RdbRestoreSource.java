@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.offline;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.backup.restore.Rebuild;
@@ -7,7 +8,9 @@ import dev.flotilla.backup.restore.RestoreRefusedException;
 import dev.flotilla.backup.restore.RestoreSource;
 import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.kv.KvBulkLoad;
 import dev.flotilla.kv.KvSettings;
+import dev.flotilla.kv.engine.ExternalSorter;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.transfer.Copier;
@@ -35,6 +38,8 @@ import java.util.stream.Collectors;
  * data, so a damaged file changes nothing.
  */
 public final class RdbRestoreSource implements RestoreSource {
+  private static final int SORT_BYTES = 16 << 20;
+
   private final List<Path> files;
   private final String description;
   private final long savedMillis;
@@ -119,9 +124,7 @@ public final class RdbRestoreSource implements RestoreSource {
                   options.nowMicros() / 1_000);
               requireComplete();
             },
-            name ->
-                report.omit(
-                    "an earlier value of " + SourceKey.describe(name), "the key is duplicated"),
+            this::reportDuplicate,
             founded,
             options,
             workspace,
@@ -133,6 +136,26 @@ public final class RdbRestoreSource implements RestoreSource {
       throw e;
     }
     return built;
+  }
+
+  /** Finds all that {@link #rebuild} would refuse, such as duplicate keys, and builds no group. */
+  public void check(KvSettings limits, Workspace workspace, long nowMillis) throws IOException {
+    String folder = workspace.emptyFolder("sorted");
+    try (KvBulkLoad load =
+        new KvBulkLoad(
+            name -> new ExternalSorter(workspace.disk(), folder + "/" + name, SORT_BYTES),
+            _ -> 1,
+            1)) {
+      copy(
+          new BulkLoadTarget(load, limits, new SplittableRandom(nowMillis), scratch, report),
+          nowMillis);
+      load.findDuplicates(1, this::reportDuplicate);
+    }
+    requireComplete();
+  }
+
+  private void reportDuplicate(ByteString name) {
+    report.omit("an earlier value of " + SourceKey.describe(name), "the key is duplicated");
   }
 
   private void copy(KeyTarget target, long nowMillis) throws IOException {

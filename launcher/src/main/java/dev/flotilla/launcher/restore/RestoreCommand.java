@@ -14,6 +14,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.kv.KvCopy;
+import dev.flotilla.kv.KvSettings;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
@@ -27,6 +28,7 @@ import dev.flotilla.launcher.offline.RdbRestoreSource;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.restore.v1.Seed;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
@@ -119,6 +121,14 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(names = "--read-data", hidden = true)
   private boolean readData;
 
+  // With --read-data, these are the limits of the cluster that is yet to be created; 0 = the
+  // default.
+  @Option(names = "--key-bytes", hidden = true)
+  private int keyBytes;
+
+  @Option(names = "--value-bytes", hidden = true)
+  private int valueBytes;
+
   /** Deleted while a repeated run can still tell that the cluster is this restore's. */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
@@ -140,7 +150,7 @@ public final class RestoreCommand implements Callable<Integer> {
       if (describe) {
         try (RestoreSource source = restore.open(targets, ScratchFiles.ofSystem(), terminal)) {
           if (readData) {
-            source.readThrough();
+            check(source);
           }
           terminal.line(
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
@@ -156,6 +166,23 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", REPEAT, e);
     } catch (IOException | StateStorageException e) {
       throw BackupFailures.ofRebuilding(e, "twice the data");
+    }
+  }
+
+  private void check(RestoreSource source) throws IOException {
+    if (source instanceof RdbRestoreSource files) {
+      try (WorkFolder work = new WorkFolder(workDirectory)) {
+        files.check(
+            KvSettings.of(
+                Settings.newBuilder()
+                    .setMaxKeyBytes(keyBytes)
+                    .setMaxValueBytes(valueBytes)
+                    .build()),
+            work.workspace(),
+            System.currentTimeMillis());
+      }
+    } else {
+      source.readThrough();
     }
   }
 

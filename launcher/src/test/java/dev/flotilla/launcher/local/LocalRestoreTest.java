@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.server.config.Tuning;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,8 +53,9 @@ final class LocalRestoreTest {
   void theBackupIsReadFirstOnlyIfAClusterIsToBeDeleted() throws Exception {
     LocalRestore restore = CommandLine.populateCommand(new LocalRestore(), "--restore=backups");
     DataDirectory directory = new DataDirectory(Files.createDirectory(temp.resolve("data")));
-    assertThat(restore.check(directory, true)).isNotNull();
+    assertThat(restore.check(directory, Tuning.DEFAULT.limits())).isNotNull();
     Files.createFile(directory.configFile());
-    assertThatThrownBy(() -> restore.check(directory, true)).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> restore.check(directory, Tuning.DEFAULT.limits()))
+        .hasMessageContaining("is damaged");
   }
 }

@@ -95,6 +95,28 @@ final class RdbRestoreTest {
   }
 
   @Test
+  void theCheckBeforeAClusterIsDeletedFindsDuplicates() throws IOException {
+    rdb("a.rdb", key(0, "k", 0));
+    rdb("b.rdb", key(0, "k", 0));
+
+    assertThat(check("--partial=false")).isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(run.err()).contains("an earlier value of k in database 0");
+    assertThat(check("--partial")).isEqualTo(ExitCode.DONE);
+  }
+
+  @Test
+  void thatCheckUsesTheLimitsOfTheNewCluster() throws IOException {
+    rdb("a.rdb", key(0, "k", 0));
+
+    assertThat(check("--value-bytes=5")).isEqualTo(ExitCode.DONE);
+    assertThat(check("--value-bytes=4")).isEqualTo(ExitCode.BAD_CONFIGURATION);
+  }
+
+  private int check(String option) {
+    return run.run("restore", "" + temp, "--describe", "--read-data", "--work-dir=" + temp, option);
+  }
+
+  @Test
   void whatCannotComeIsNamed() throws IOException {
     rdb("a.rdb", library(1).andThen(key(16, "k", 0)));
     rdb("b.rdb", library(2));
