@@ -143,7 +143,7 @@ final class KeyListing {
     if (lock != null) {
       return result.getKeysCount() > 0
           ? result.setNextKey(lock.key()).build()
-          : result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(met(lock)).build();
+          : result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(met(state, lock)).build();
     }
     return truncated ? result.setNextKey(names.getLast()).build() : result.build();
   }
@@ -152,7 +152,7 @@ final class KeyListing {
    * The retry passes the locks with higher numbers. Other keys of the slot may have such locks by
    * now, and those may have committed, so the number is the slot's present revision.
    */
-  private LockedKey.Builder met(KeyLock lock) {
+  static LockedKey.Builder met(KvState state, KeyLock lock) {
     LockedKey.Builder met = lock.toProto().toBuilder();
     met.getLockBuilder().setNumber(state.revision(lock.lock().getSlot()));
     return met;
@@ -241,15 +241,24 @@ final class KeyListing {
     if (!record.isLive(nowMillis) && !records.intents().suspendsExpiry(slot, name)) {
       return true;
     }
-    boolean withValue =
-        list.getMaxValueBytes() != 0
-            && !record.isTyped()
-            && Integer.compareUnsigned(record.valueBytes(), list.getMaxValueBytes()) <= 0;
+    boolean withValue = showsValue(list, record);
     pageBytes += name.size() + (withValue ? record.valueBytes() : 0);
     if (result.getKeysCount() > 0 && pageBytes > list.getMaxBytes()) {
       return false;
     }
     typeMet = record.type();
+    readBytes += record.isTyped() && record.unread() != null ? record.valueBytes() : 0;
+    result.addKeys(describe(name, record, withValue));
+    return true;
+  }
+
+  static boolean showsValue(List list, DataRecord record) {
+    return list.getMaxValueBytes() != 0
+        && !record.isTyped()
+        && Integer.compareUnsigned(record.valueBytes(), list.getMaxValueBytes()) <= 0;
+  }
+
+  static KeyInfo.Builder describe(ByteString name, DataRecord record, boolean withValue) {
     KeyInfo.Builder key =
         KeyInfo.newBuilder()
             .setKey(name)
@@ -259,13 +268,11 @@ final class KeyListing {
             .setExpiresAtMillis(record.expiresAtMillis());
     if (record.isTyped()) {
       key.setCollectionBytes(name.size() + record.contentBytes());
-      readBytes += record.unread() == null ? 0 : record.valueBytes();
     }
     if (withValue) {
       key.setValue(record.value());
     }
-    result.addKeys(key);
-    return true;
+    return key;
   }
 
   private QueryResult invalid(String message) {

@@ -96,6 +96,9 @@ final class QueryExecutor {
 
   private QueryResult list(Query query, long nowMillis) {
     state.countRequest();
+    if (query.getList().hasSlots()) {
+      return new SlotListing(engine, state, records, query, nowMillis).run();
+    }
     return state.transfers().any() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, UPDATE_CLIENT)
         : new KeyListing(engine, state, records, query, nowMillis).run();

@@ -65,7 +65,9 @@ public final class CallFormat {
           };
       case KvRequest.Scan scan ->
           call.setScan(
-              ScanKeys.newBuilder()
+              (scan.slots() == null
+                      ? ScanKeys.newBuilder()
+                      : ScanKeys.newBuilder().setSlots(scan.slots()))
                   .setRange(range(scan.range()))
                   .setLimit(scan.limit())
                   .setWithValues(scan.maxValueBytes() > 0)
@@ -121,6 +123,9 @@ public final class CallFormat {
               call.getGet().toByteArray(), KvRequest.INLINE_BYTES, consistency(call));
       case SCAN -> {
         ScanKeys scan = call.getScan();
+        if (scan.hasSlots()) {
+          yield KvRequest.Scan.ofSlots(keys(scan.getRange()), scan.getSlots());
+        }
         if (scan.getLimit() < 1 || scan.getLimit() > MAX_SCAN_KEYS) {
           throw new IllegalArgumentException("a page has 1 to " + MAX_SCAN_KEYS + " keys");
         }

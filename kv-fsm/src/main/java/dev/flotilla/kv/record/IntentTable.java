@@ -5,6 +5,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -120,6 +121,26 @@ public final class IntentTable {
       }
     }
     return created.isEmpty() ? null : on(Slots.of(created.getFirst()), created.getFirst());
+  }
+
+  /** Returns the lock of any intent in a range of one slot, or null. */
+  public @Nullable KeyLock anyIn(int slot, KeyInterval range) {
+    List<ByteString> first = new ArrayList<>();
+    for (Attempt attempt : headers(slot).keySet()) {
+      scan(
+          slot,
+          attempt,
+          range.start(),
+          (key, _) -> {
+            first.add(KeyCodec.keyOfIntent(key));
+            return false;
+          });
+    }
+    return first.stream()
+        .filter(range::contains)
+        .findFirst()
+        .map(key -> on(slot, key))
+        .orElse(null);
   }
 
   /** The time of the first write of each header in these slots that changes the database. */

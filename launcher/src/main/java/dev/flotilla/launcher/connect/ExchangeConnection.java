@@ -1,6 +1,5 @@
 package dev.flotilla.launcher.connect;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.exchange.BalancerService;
 import dev.flotilla.client.exchange.Balancers;
@@ -14,7 +13,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.slot.Slots;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -104,9 +102,9 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   }
 
   @Override
-  public synchronized int groupOf(ByteString key) {
+  public synchronized int groupOfSlot(int slot) {
     BalancerService service = service();
-    return refusal == null ? service.slots().groupOf(Slots.of(key)) : 0;
+    return refusal == null ? service.slots().groupOf(slot) : 0;
   }
 
   private BalancerService service() {

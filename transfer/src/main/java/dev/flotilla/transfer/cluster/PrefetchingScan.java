@@ -19,7 +19,7 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists a range of keys in order. While one page is consumed, the next is listed, and the roots of
+ * Lists a range of keys. While one page is consumed, the next is listed, and the roots of
  * collections are read in a few requests, because a listing has only the values of strings.
  */
 final class PrefetchingScan {
@@ -36,22 +36,29 @@ final class PrefetchingScan {
   private final StoreConnection cluster;
   private final KeyInterval range;
   private final Queue<Listed> ready = new ArrayDeque<>();
+  private final @Nullable SlotPages unordered;
   private @Nullable CompletableFuture<KvAnswer> nextPage;
 
-  PrefetchingScan(StoreConnection cluster, KeyInterval range) {
+  PrefetchingScan(StoreConnection cluster, KeyInterval range, boolean needsOrder) {
     this.cluster = cluster;
     this.range = range;
-    this.nextPage = cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
+    SlotPages bySlot = needsOrder ? null : new SlotPages(cluster, range);
+    this.unordered = bySlot != null && bySlot.isSupported() ? bySlot : null;
+    this.nextPage =
+        unordered != null ? null : cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
   }
 
   /** Returns null at the end. */
   @Nullable Listed next() {
-    Listed next = ready.poll();
-    while (nextPage != null && next == null) {
-      add(nextPage.join());
-      next = ready.poll();
+    while (ready.isEmpty()) {
+      KvAnswer page =
+          unordered != null ? unordered.next() : nextPage == null ? null : nextPage.join();
+      if (page == null) {
+        return null;
+      }
+      add(page);
     }
-    return next;
+    return ready.remove();
   }
 
   private void add(KvAnswer answer) {
@@ -71,7 +78,7 @@ final class PrefetchingScan {
             names.stream()
                 .gather(Gatherers.windowFixed(ROOTS_PER_READ))
                 .forEach(some -> readRoots(some, roots)));
-    ByteString start = page.next();
+    ByteString start = unordered == null ? page.next() : null;
     nextPage =
         start == null
             ? null

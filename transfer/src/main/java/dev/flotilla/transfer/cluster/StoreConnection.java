@@ -28,6 +28,10 @@ public interface StoreConnection {
 
   /** Returns the group that probably owns a key. A wrong answer only costs time. */
   default int groupOf(ByteString key) {
+    return groupOfSlot(Slots.of(key));
+  }
+
+  default int groupOfSlot(int slot) {
     return 0;
   }
 
@@ -50,8 +54,8 @@ public interface StoreConnection {
       }
 
       @Override
-      public int groupOf(ByteString key) {
-        return raw.slots().groupOf(Slots.of(key));
+      public int groupOfSlot(int slot) {
+        return raw.slots().groupOf(slot);
       }
     };
   }

@@ -25,15 +25,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a range of a cluster's keys, in order. Different keys are read at different instants. */
+/** Reads a range of a cluster's keys. Different keys are read at different instants. */
 public final class StoreSource implements KeySource {
   /** The two forms of an export. */
   public enum Mode {
-    /** Every key is read once, and functions are the key in which the cluster stores them. */
+    /**
+     * Every key is read once, in order, and functions are the key in which the cluster stores them.
+     */
     AS_STORED,
     /**
      * A collection that changes is abandoned and read again, because one repeated member makes
-     * Redis refuse a whole file. Functions are libraries.
+     * Redis refuse a whole file. Functions are libraries, and the keys have no order.
      */
     FOR_REDIS
   }
@@ -63,7 +65,7 @@ public final class StoreSource implements KeySource {
       LongSupplier expectedKeys,
       CopyReport report) {
     this.cluster = cluster;
-    this.scan = new PrefetchingScan(cluster, range);
+    this.scan = new PrefetchingScan(cluster, range, mode == Mode.AS_STORED);
     this.mode = mode;
     this.expectedKeys = expectedKeys;
     this.report = report;

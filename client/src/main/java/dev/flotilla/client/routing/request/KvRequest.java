@@ -8,6 +8,7 @@ import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SizeStep;
+import dev.flotilla.proto.kv.v1.SlotRun;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.KeyUse;
@@ -15,6 +16,7 @@ import dev.flotilla.proto.operation.Operation;
 import dev.flotilla.proto.operation.QueryOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.slot.Slots;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -321,6 +323,7 @@ public sealed interface KvRequest {
    * @param maxValueBytes larger values are left out; 0 = no values
    * @param namesOnly all but the name of a listed key may be missing, which spares its read
    * @param infix keys that do not contain these bytes may be left out; empty = none is
+   * @param slots null unless the keys are listed slot by slot
    */
   record Scan(
       int group,
@@ -329,7 +332,8 @@ public sealed interface KvRequest {
       int maxBytes,
       int maxValueBytes,
       boolean namesOnly,
-      ByteString infix)
+      ByteString infix,
+      @Nullable SlotRun slots)
       implements KvRequest {
     /** For {@code MergingScan}. */
     public static final int ALL_GROUPS = 0;
@@ -349,16 +353,28 @@ public sealed interface KvRequest {
           MAX_PAGE_BYTES,
           withValues ? MAX_VALUE_BYTES : 0,
           false,
-          ByteString.EMPTY);
+          ByteString.EMPTY,
+          null);
     }
 
     /** A page of the names of the keys of all groups. */
     public static Scan names(KeyInterval range, int limit) {
-      return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true, ByteString.EMPTY);
+      return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true, ByteString.EMPTY, null);
     }
 
     public Scan withInfix(ByteString wanted) {
-      return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted);
+      return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted, slots);
+    }
+
+    /** Asks the first slot's group for a page with values, in the order in which it stores them. */
+    public static Scan ofSlots(KeyInterval range, SlotRun run) {
+      if (run.getSlotsCount() == 0
+          || run.getSlotsCount() > Slots.COUNT
+          || run.getSlotsList().stream().anyMatch(slot -> slot < 0 || slot >= Slots.COUNT)) {
+        throw new IllegalArgumentException("a page has 1 to 16,384 slots, each below 16,384");
+      }
+      return new Scan(
+          ALL_GROUPS, range, 0, MAX_PAGE_BYTES, MAX_VALUE_BYTES, false, ByteString.EMPTY, run);
     }
 
     @Override

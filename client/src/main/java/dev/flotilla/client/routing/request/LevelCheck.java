@@ -28,7 +28,7 @@ public final class LevelCheck {
               .filter(op -> CommandOperation.of(op).fitsTransaction())
               .mapToInt(op -> CommandOperation.of(op).level(op))
               .reduce(CommandOperation.COMMIT.level(), Math::max);
-      case KvRequest.Scan unused -> Levels.V0_1;
+      case KvRequest.Scan scan -> scan.slots() == null ? Levels.V0_1 : Levels.V0_6;
       case KvRequest.Probe unused -> Levels.V0_1;
       case KvRequest.Count unused -> QueryOperation.COUNT.level();
       case KvRequest.Sizes unused -> QueryOperation.SIZES.level();

@@ -34,7 +34,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   public int group(SlotTable slots) {
     return switch (request) {
       case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
-      case KvRequest.Scan scan -> scan.group();
+      case KvRequest.Scan scan ->
+          scan.slots() == null ? scan.group() : slots.groupOf(scan.slots().getSlots(0));
       case KvRequest.Probe probe -> probe.group();
       case KvRequest.Count count -> count.group();
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
@@ -79,7 +80,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Scan scan ->
           Query.newBuilder()
               .setList(
-                  List.newBuilder()
+                  (scan.slots() == null
+                          ? List.newBuilder()
+                          : List.newBuilder().setSlots(scan.slots()))
                       .setFrom(scan.range().start())
                       .setTo(scan.range().end() == null ? ByteString.EMPTY : scan.range().end())
                       .setLimit(scan.limit())

@@ -58,6 +58,9 @@ public final class MergingScan implements PagedScan {
     if (scan.range().isEmpty()) {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
+    if (scan.slots() != null) {
+      return service.execute(scan, options); // one group answers, so there is nothing to merge
+    }
     int groups = groupsOf(scan.range(), service.slots()).size();
     int keysEach = withSpare(scan.limit() / groups, scan.limit());
     // Filling a page with rare matches could take longer than the timeout.
@@ -187,7 +190,8 @@ public final class MergingScan implements PagedScan {
                 bytesEach,
                 scan.maxValueBytes(),
                 scan.namesOnly(),
-                scan.infix()),
+                scan.infix(),
+                null),
             left);
       }
 

@@ -1,0 +1,83 @@
+package dev.flotilla.transfer.cluster;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.SlotRun;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Lists a range of keys in no order, slot by slot, with several pages in flight. */
+final class SlotPages {
+  private static final int SLOTS_PER_RUN = 256;
+  private static final int PAGES_IN_FLIGHT = 3;
+
+  private record Sent(SlotRun run, CompletableFuture<KvAnswer> page) {}
+
+  private final StoreConnection cluster;
+  private final KeyInterval range;
+  private final BitSet unread = new BitSet();
+  private final Queue<Sent> inFlight = new ArrayDeque<>();
+
+  SlotPages(StoreConnection cluster, KeyInterval range) {
+    this.cluster = cluster;
+    this.range = range;
+    unread.set(0, Slots.COUNT);
+    sendNewRuns();
+  }
+
+  /** Returns false if the first pages are refused, as a cluster of release 0.5 does. */
+  boolean isSupported() {
+    return inFlight.stream()
+        .allMatch(sent -> sent.page().join() instanceof KvAnswer.Keys page && page.next() != null);
+  }
+
+  /** Returns a page or a failure; null at the end. */
+  @Nullable KvAnswer next() {
+    Sent sent = inFlight.poll();
+    if (sent == null) {
+      return null;
+    }
+    KvAnswer answer = sent.page().join();
+    if (answer instanceof KvAnswer.Keys page) {
+      ByteString next = Objects.requireNonNull(page.next());
+      List<Integer> rest =
+          sent.run()
+              .getSlotsList()
+              .subList(next.asReadOnlyByteBuffer().getShort(), sent.run().getSlotsCount());
+      if (!rest.isEmpty()) {
+        send(rest, next.substring(Short.BYTES));
+      }
+      sendNewRuns();
+    }
+    return answer;
+  }
+
+  private void sendNewRuns() {
+    while (inFlight.size() < PAGES_IN_FLIGHT && !unread.isEmpty()) {
+      int group = cluster.groupOfSlot(unread.nextSetBit(0));
+      List<Integer> slots =
+          unread.stream()
+              .filter(slot -> cluster.groupOfSlot(slot) == group)
+              .limit(SLOTS_PER_RUN)
+              .boxed()
+              .toList();
+      slots.forEach(unread::clear);
+      if (!slots.isEmpty()) { // the slot table may just have changed
+        send(slots, ByteString.EMPTY);
+      }
+    }
+  }
+
+  private void send(List<Integer> slots, ByteString resumeKey) {
+    SlotRun run = SlotRun.newBuilder().addAllSlots(slots).setResumeKey(resumeKey).build();
+    inFlight.add(new Sent(run, cluster.send(KvRequest.Scan.ofSlots(range, run))));
+  }
+}
