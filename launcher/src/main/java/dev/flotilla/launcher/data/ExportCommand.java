@@ -17,6 +17,7 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonTarget;
+import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.OwnChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
 import java.util.concurrent.Callable;
@@ -141,6 +142,10 @@ public final class ExportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
+      // A port that --from names may be another cluster's.
+      if (given == null) {
+        redis.useDirectReads(new DirectReads(exchange));
+      }
       int exitCode =
           redis.run(
               port,

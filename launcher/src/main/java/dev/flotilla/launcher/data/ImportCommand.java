@@ -23,6 +23,7 @@ import dev.flotilla.transfer.cluster.StoreTarget;
 import dev.flotilla.transfer.file.InputFile;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonSource;
+import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.DirectWrites;
 import dev.flotilla.transfer.rdb.RdbSource;
 import io.netty.handler.ssl.SslContext;
@@ -182,8 +183,9 @@ public final class ImportCommand implements Callable<Integer> {
       // A port that --to names may be another cluster's.
       if (given == null) {
         new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem);
-        redis.useDirectWrites(
-            new DirectWrites(report -> storeTarget(exchange, exchange.level(), report)));
+        redis.useDirectAccess(
+            new DirectWrites(report -> storeTarget(exchange, exchange.level(), report)),
+            new DirectReads(exchange));
       }
       return redis.run(copy, target, terminal, options.json(), StopSignals::install);
     }

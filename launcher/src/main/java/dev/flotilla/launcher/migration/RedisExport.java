@@ -6,6 +6,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
+import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.OwnSource;
 import dev.flotilla.transfer.live.RedisMigration;
 import dev.flotilla.transfer.live.RedisScope;
@@ -35,6 +36,7 @@ public final class RedisExport {
       paramLabel = "URL",
       description =
           "Where to copy to, as redis://user:password@host:6379, or rediss:// for TLS."
+              + " Sentinels are named as redis+sentinel://host,host/master."
               + " With /N at its end, only that database is copied.")
   private @Nullable String url;
 
@@ -69,6 +71,13 @@ public final class RedisExport {
       names = "--compare-all",
       description = "Compares all keys after the writers stop, and not only the latest changes.")
   private boolean comparesAll;
+
+  private @Nullable DirectReads directReads;
+
+  /** Offers a faster way to read the cluster than its Redis port. */
+  public void useDirectReads(DirectReads reads) {
+    directReads = reads;
+  }
 
   public boolean hasTarget() {
     return url != null;
@@ -119,7 +128,8 @@ public final class RedisExport {
         RedisScope scope = new RedisScope(database, prefix, part.slots());
         migration.add(
             new ShardCopy(
-                new OwnSource(source, scope), OwnSource.STATE, target(part.server()), host),
+                    new OwnSource(source, scope), OwnSource.STATE, target(part.server()), host)
+                .withDirectReads(directReads),
             changes.apply(scope));
       }
       return host.run(migration);

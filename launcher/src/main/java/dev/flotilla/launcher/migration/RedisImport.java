@@ -7,6 +7,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
+import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.DirectWrites;
 import dev.flotilla.transfer.live.RedisChanges;
 import dev.flotilla.transfer.live.RedisMigration;
@@ -38,6 +39,7 @@ public final class RedisImport {
       paramLabel = "URL",
       description =
           "Where to copy from, as redis://user:password@host:6379, or rediss:// for TLS."
+              + " Sentinels are named as redis+sentinel://host,host/master."
               + " With /N at its end, only that database is copied.")
   private @Nullable String url;
 
@@ -65,9 +67,11 @@ public final class RedisImport {
   private boolean notifies;
 
   private @Nullable DirectWrites direct;
+  private @Nullable DirectReads directReads;
 
   /** Offers a faster way into the cluster than its Redis port. */
-  public void useDirectWrites(DirectWrites writes) {
+  public void useDirectAccess(DirectWrites writes, DirectReads reads) {
+    directReads = reads;
     direct = writes;
   }
 
@@ -114,7 +118,8 @@ public final class RedisImport {
             new RedisScope(named.address().database(), options.prefix(), part.slots());
         migration.add(
             new ShardCopy(new RedisSource(source, scope), first, target.withOwnConnection(), host)
-                .withDirectWrites(direct),
+                .withDirectWrites(direct)
+                .withDirectReads(directReads),
             options.once() ? ChangeFeed.NONE : new RedisChanges(source, scope, notifies));
         if (!options.once()) {
           checkNotifications(source);
@@ -129,6 +134,9 @@ public final class RedisImport {
   private static String advice(String failure) {
     if (failure.contains("answered OOM")) {
       return "Some keys are copied. Raise the quota or free disk space, and copy again with --overwrite.";
+    }
+    if (failure.matches(".*answered (MOVED|ASK) .*")) {
+      return "Slots have moved. When the resharding has ended, copy again with --prune.";
     }
     if (failure.contains("refused CLUSTER")) {
       return "A copy of a Redis Cluster also needs +cluster|nodes.";

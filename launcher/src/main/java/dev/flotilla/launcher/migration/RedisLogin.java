@@ -3,10 +3,13 @@ package dev.flotilla.launcher.migration;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.text.TextFile;
 import dev.flotilla.tls.Pem;
+import dev.flotilla.transfer.resp.MasterLocator;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisTls;
+import dev.flotilla.transfer.resp.SentinelLocator;
+import dev.flotilla.transfer.resp.SentinelUrl;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -27,6 +30,18 @@ final class RedisLogin {
       paramLabel = "FILE",
       description = "A file with Redis's password, which keeps it out of the process list.")
   private @Nullable Path passwordFile;
+
+  @Option(
+      names = "--redis-sentinel-password-file",
+      paramLabel = "FILE",
+      description = "A file with the Sentinels' password. Default: they get none.")
+  private @Nullable Path sentinelPasswordFile;
+
+  @Option(
+      names = "--redis-sentinel-user",
+      paramLabel = "NAME",
+      description = "The user for that password. Default: the Sentinels' default user.")
+  private @Nullable String sentinelUser;
 
   @Option(
       names = "--redis-ca",
@@ -61,37 +76,75 @@ final class RedisLogin {
   boolean isGiven() {
     return acceptsAnyName
         || insecure
-        || Stream.<@Nullable Object>of(passwordFile, authorities, certificate, key, serverName)
+        || Stream.<@Nullable Object>of(
+                passwordFile,
+                authorities,
+                certificate,
+                key,
+                serverName,
+                sentinelPasswordFile,
+                sentinelUser)
             .anyMatch(Objects::nonNull);
   }
 
   RedisEndpoint endpoint(String url) {
-    RedisAddress address = address(url);
+    SentinelUrl sentinels =
+        SentinelUrl.hasSentinelScheme(url) ? SentinelUrl.parse("--redis", url) : null;
+    RedisAddress address =
+        withPassword(
+            url,
+            sentinels == null
+                ? RedisAddress.parse("--redis", url)
+                : sentinels.sentinels().getFirst());
+    if (sentinelPasswordFile == null && sentinelUser != null) {
+      throw CommandFailure.usage("--redis-sentinel-user needs --redis-sentinel-password-file.", "");
+    }
+    if (sentinelPasswordFile != null && sentinels == null) {
+      throw CommandFailure.usage(
+          "--redis-sentinel-password-file needs --redis redis+sentinel://HOST,HOST/MASTER.", "");
+    }
     if (acceptsAnyName && authorities == null) {
       throw CommandFailure.usage(
           "--redis-any-name needs --redis-ca.",
           "Anybody can get a certificate for some name from a public authority.");
     }
-    return new RedisEndpoint(
-        address, new RedisTls(tls(address), serverName, !acceptsAnyName && !insecure));
+    RedisTls tls = new RedisTls(tls(address), serverName, !acceptsAnyName && !insecure);
+    if (sentinels == null) {
+      return new RedisEndpoint(address, tls);
+    }
+    String password =
+        sentinelPasswordFile == null
+            ? null
+            : firstLine("--redis-sentinel-password-file", sentinelPasswordFile);
+    MasterLocator locator =
+        new SentinelLocator(
+            sentinels.sentinels().stream()
+                .map(sentinel -> sentinel.withLogin(Objects.toString(sentinelUser, ""), password))
+                .toList(),
+            sentinels.master(),
+            address,
+            tls);
+    return new RedisEndpoint(locator.locate(), tls).following(locator);
   }
 
-  private RedisAddress address(String url) {
-    RedisAddress given = RedisAddress.parse("--redis", url);
+  private RedisAddress withPassword(String url, RedisAddress given) {
     if (passwordFile == null) {
       return given;
     }
+    // Without a colon, what stands before the @ is the user here.
+    String user = given.user().isEmpty() ? Objects.toString(given.password(), "") : given.user();
+    if (url.matches("[^@]*//[^@]*:[^@].*@.*")) {
+      throw CommandFailure.usage("The URL has a password, and so has --redis-password-file.", "");
+    }
+    return given.withLogin(user, firstLine("--redis-password-file", passwordFile));
+  }
+
+  private static String firstLine(String option, Path file) {
     try {
-      // Without a colon, what stands before the @ is the user here.
-      String user = given.user().isEmpty() ? Objects.toString(given.password(), "") : given.user();
-      if (url.matches("[^@]*//[^@]*:[^@].*@.*")) {
-        throw CommandFailure.usage("The URL has a password, and so has --redis-password-file.", "");
-      }
-      return given.withLogin(user, TextFile.read(passwordFile).lines().findFirst().orElse(""));
+      return TextFile.read(file).lines().findFirst().orElse("");
     } catch (IOException e) {
       throw CommandFailure.usage(
-          "--redis-password-file: %s cannot be read: %s".formatted(passwordFile, TextFile.why(e)),
-          "");
+          "%s: %s cannot be read: %s".formatted(option, file, TextFile.why(e)), "");
     }
   }
 
@@ -128,12 +181,33 @@ final class RedisLogin {
    */
   CommandFailure failure(Exception e, UnaryOperator<String> advice) {
     String message = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
-    return CommandFailure.failed(
-        "The copy failed: " + message + ".",
+    String general =
         e instanceof OutageException && advice.apply(message).isEmpty()
             ? connectionAdvice(message)
-            : advice(message, advice.apply(message)),
-        e);
+            : advice(message, advice.apply(message));
+    return CommandFailure.failed(
+        "The copy failed: " + message + ".", sentinelAdvice(message, general), e);
+  }
+
+  private static String sentinelAdvice(String failure, String otherwise) {
+    if (failure.matches("a failover of .*|.* is no longer a master")) {
+      return "Copy again when the failover has ended.";
+    }
+    if (!failure.startsWith("no Sentinel")) {
+      return otherwise;
+    }
+    if (failure.matches(".*(NOAUTH|NOPERM|login).*")) {
+      return "Sentinels get only the login of --redis-sentinel-password-file and --redis-sentinel-user. It needs +sentinel|master and +sentinel|ckquorum.";
+    }
+    if (failure.contains("No such master")) {
+      return "SENTINEL MASTERS lists the masters' names.";
+    }
+    if (failure.contains("unknown command")) {
+      return "Give the Sentinels' port, which is usually 26379.";
+    }
+    return failure.contains("no quorum")
+        ? "Repair the Sentinels, or name the master itself with redis://."
+        : otherwise.replace("rediss://", "rediss+sentinel://");
   }
 
   private String connectionAdvice(String failure) {
@@ -146,7 +220,7 @@ final class RedisLogin {
               : "The certificate has expired, or is not from the authority in --redis-ca.")
           + " If the service publishes none, --redis-insecure skips the check.";
     }
-    if (failure.startsWith("rediss://")) {
+    if (failure.contains("rediss://")) {
       return "Check that this port has TLS"
           + (certificate == null
               ? ", and whether it demands --redis-cert and --redis-key."

@@ -9,7 +9,11 @@ import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.migration.RedisProcess;
 import dev.flotilla.testing.RespSocket;
 import dev.flotilla.transfer.CopyProgress;
+import dev.flotilla.transfer.cluster.StoreTarget;
+import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.live.CopyTarget;
+import dev.flotilla.transfer.live.DirectReads;
+import dev.flotilla.transfer.live.DirectWrites;
 import dev.flotilla.transfer.live.MigrationHost;
 import dev.flotilla.transfer.live.MigrationReport;
 import dev.flotilla.transfer.live.OwnChanges;
@@ -29,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -74,6 +79,8 @@ final class CutoverTest {
   private boolean imports;
   private boolean prunes = true;
   private boolean comparesAll;
+  private boolean overwrites;
+  private boolean bypassesPort;
 
   /** Runs after each batch of the first copy and of the verifications. */
   private Action duringPasses = () -> {};
@@ -119,17 +126,31 @@ final class CutoverTest {
                 .exchange();
         RedisMigration migration =
             new RedisMigration(
-                new RedisMigration.Settings(false, prunes, false, comparesAll), host)) {
-      if (imports) {
-        migration.add(
-            new ShardCopy(
-                new RedisSource(theirs, scope), new SourceState(theirs.info(), 1), into, host),
-            new RedisChanges(theirs, scope, false));
-      } else {
-        migration.add(
-            new ShardCopy(new OwnSource(ours, scope), OwnSource.STATE, into, host),
-            new OwnChanges(exchange::position, exchange::watch, exchange.watchesExpiry(), scope));
+                new RedisMigration.Settings(overwrites, prunes, false, comparesAll), host)) {
+      ShardCopy shard =
+          imports
+              ? new ShardCopy(
+                  new RedisSource(theirs, scope), new SourceState(theirs.info(), 1), into, host)
+              : new ShardCopy(new OwnSource(ours, scope), OwnSource.STATE, into, host);
+      if (bypassesPort) {
+        DirectWrites writes =
+            new DirectWrites(report ->
+                new StoreTarget(
+                    exchange,
+                    exchange.level(),
+                    false,
+                    System::currentTimeMillis,
+                    new SplittableRandom(),
+                    new ScratchFiles(temp),
+                    report));
+        shard.withDirectReads(new DirectReads(exchange)).withDirectWrites(imports ? writes : null);
       }
+      migration.add(
+          shard,
+          imports
+              ? new RedisChanges(theirs, scope, false)
+              : new OwnChanges(
+                  exchange::position, exchange::watch, exchange.watchesExpiry(), scope));
       return migration.run();
     }
   }
@@ -150,6 +171,7 @@ final class CutoverTest {
   void equalIsPrintedOnlyWhenAFullComparisonAgrees(int seed) throws Exception {
     prepare(seed % 2 == 0);
     prunes = seed % 8 < 6;
+    bypassesPort = seed % 3 > 0;
     Random random = new Random(new SplittableRandom(seed).nextLong());
     RandomWorkload workload = new RandomWorkload(random);
     duringPasses = () -> workload.write(source, 8);
@@ -227,6 +249,100 @@ final class CutoverTest {
 
     assertEqual(copy());
     assertThat(count("rdb_changes_since_last_save:") - written[0]).isEqualTo(4);
+  }
+
+  @Test
+  void aLongQueueGetsOnlyItsPushesAndPops() throws Exception {
+    prepare(false);
+    whenReady.add(() -> write(source, "LPUSH list0 a b", "RPOP list0"));
+    whenReady.add(() -> write(source, "LPOP list0 5", "RPUSH list0 c d"));
+    long[] written = {0};
+    afterStop = () -> written[0] = count("rdb_changes_since_last_save:");
+
+    assertEqual(copy());
+
+    assertThat(count("rdb_changes_since_last_save:") - written[0]).isLessThanOrEqualTo(10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "LSET list0 600 x",
+        "LINSERT list0 BEFORE 40 x,LREM list0 1 900",
+        "RPOPLPUSH list0 list0,EXPIREAT list0 4100000000",
+        "SORT list0 ALPHA DESC STORE list0",
+        "LPUSH list0 3 2 1,LTRIM list0 0 1050"
+      })
+  void aLongListMayChangeAnywhere(String commands) throws Exception {
+    prepare(true);
+    whenReady.add(() -> write(source, "RPUSH list0 a"));
+    whenReady.add(() -> write(source, commands.split(",", -1)));
+
+    assertEqual(copy());
+  }
+
+  @Test
+  void anotherProgramsChangeInTheMiddleOfAQueueIsUndone() throws Exception {
+    prepare(false);
+    whenReady.addAll(Collections.nCopies(5, () -> write(source, "RPUSH list0 a")));
+    whenReady.add(() -> {
+      write(target, "LSET list0 600 x");
+      write(source, "RPUSH list0 b");
+    });
+
+    assertEqual(copy());
+  }
+
+  @Test
+  void aDeletionWhoseNotificationIsLostNeedsNoPrune() throws Exception {
+    prepare(true);
+    prunes = false;
+    whenReady.add(() -> write(source, "CLIENT KILL TYPE pubsub", "DEL set0"));
+
+    assertEqual(copy());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"FLUSHDB", "FLUSHDB,CONFIG RESETSTAT", "DEL set0"})
+  void withoutPruneFlushedAndForeignKeysStay(String commands) throws Exception {
+    prepare(true);
+    prunes = false;
+    whenReady.add(() -> {
+      write(target, "SET foreign 1");
+      write(source, ("CLIENT KILL TYPE pubsub," + commands).split(",", -1));
+    });
+
+    assertThat(copy().isEqual()).isFalse();
+    assertThat(target.call("EXISTS foreign hash0")).isEqualTo(":2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anotherCopyMayFillTheSameEmptyTarget(boolean isFlushed) throws Exception {
+    prepare(true);
+    prunes = false;
+    overwrites = true;
+    duringPasses = () -> write(target, "SETNX foreign 1");
+    whenReady.add(() -> write(source, isFlushed ? "FLUSHDB" : "DEL set0"));
+
+    assertThat(copy().isEqual()).as("%s", lines).isEqualTo(!isFlushed);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void flushedKeysDoNotPassForTheTargetsOwn(boolean isComparedAfterStop) throws Exception {
+    prepare(true);
+    prunes = false;
+    overwrites = true;
+    comparesAll = isComparedAfterStop;
+    write(target, "SET foreign 1");
+    duringPasses =
+        () -> {
+          write(source, "FLUSHDB");
+          duringPasses = () -> {};
+        };
+    assertThat(copy().isEqual()).as("%s", lines).isFalse();
+    assertThat(target.call("EXISTS foreign hash0")).isEqualTo(":2");
   }
 
   private static long count(String field) throws IOException {

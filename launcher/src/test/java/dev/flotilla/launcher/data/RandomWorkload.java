@@ -49,6 +49,8 @@ final class RandomWorkload {
           "DEL string%",
           "RPUSH list# +",
           "LPOP list#",
+          "LPUSH list# + %",
+          "RPOP list# 2",
           "LSET list0 % +",
           "SADD set# +",
           "SREM set# %",

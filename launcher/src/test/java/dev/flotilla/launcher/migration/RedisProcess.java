@@ -24,14 +24,18 @@ public final class RedisProcess implements AutoCloseable {
     Path folder = Files.createTempDirectory(parent, "redis");
     dump = folder.resolve("dump.rdb");
     Path log = folder.resolve("log");
-    List<String> command = new ArrayList<>(List.of("redis-server", "--bind", "127.0.0.1"));
+    // A Sentinel needs a file in which it stores its state.
+    String file = Files.createFile(folder.resolve("redis.conf")).toString();
+    List<String> command = new ArrayList<>(List.of("redis-server", file, "--bind", "127.0.0.1"));
     command.addAll(List.of("--port", "" + port, "--save", "", "--dir", folder.toString()));
     command.addAll(List.of(settings));
     process =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> !process.isAlive() || Files.readString(log).contains("Ready to accept"));
+        .until(() ->
+            !process.isAlive()
+                || Files.readString(log).matches("(?s).*(Ready to accept|Sentinel ID).*"));
     if (!process.isAlive()) {
       throw new IOException(Files.readString(log));
     }

@@ -286,7 +286,9 @@ final class ServerInfo {
         .add("pubsubshard_channels", channels.shardedNames().size())
         .add("tracking_total_keys", tracked.keys())
         .add("tracking_total_items", tracked.items())
-        .add("tracking_total_prefixes", tracked.prefixes());
+        .add("tracking_total_prefixes", tracked.prefixes())
+        .add("flotilla_tracking_starts", engine.get().trackedKeys().watchStarts())
+        .add("flotilla_tracking_current", engine.get().trackedKeys().isCurrent() ? 1 : 0);
   }
 
   private Map<String, Long> counts() {

@@ -62,6 +62,7 @@ public final class TrackedKeys implements StandingWatch.User {
   private boolean inDoubt = true;
 
   private long lastDoubt;
+  private long watchStarts;
 
   public TrackedKeys(Watches watches, TaskLoop loop) {
     this.loop = loop;
@@ -97,6 +98,18 @@ public final class TrackedKeys implements StandingWatch.User {
           });
     }
     return begun;
+  }
+
+  /**
+   * Counts the starts of the watch. Changes are lost only before a start; a late watch loses none.
+   */
+  public long watchStarts() {
+    return watchStarts;
+  }
+
+  /** Returns whether invalidations arrive in time now. */
+  public boolean isCurrent() {
+    return !inDoubt && watch.isLive();
   }
 
   public Counts counts() {
@@ -199,6 +212,11 @@ public final class TrackedKeys implements StandingWatch.User {
 
   @Override
   public void begun() {
+    watchStarts++;
+    caughtUp();
+  }
+
+  private void caughtUp() {
     // Nobody has been told of what has happened since the doubt began.
     if (inDoubt && lastDoubt > 0) {
       tellAllToForget();
@@ -245,7 +263,7 @@ public final class TrackedKeys implements StandingWatch.User {
           if (!passed) {
             interrupted();
           } else if (inDoubt && watch.isLive()) {
-            begun();
+            caughtUp();
           }
         });
   }

@@ -215,6 +215,27 @@ class TrackingTest {
   }
 
   @Test
+  void aLateWatchIsToldApartFromOneThatHasLostChanges() {
+    track(other.connect(), TrackingMode.Choice.BROADCAST, false, "");
+    TrackedKeys tracked = other.engine.trackedKeys();
+    redis.groups.holdEvents(true);
+    redis.run("SET k 1");
+    redis.advance(Duration.ofSeconds(4));
+    assertThat(tracked.isCurrent()).isFalse();
+    redis.groups.holdEvents(false);
+    redis.advance(Duration.ofSeconds(4));
+    assertThat(tracked.isCurrent()).isTrue();
+    assertThat(tracked.watchStarts()).isEqualTo(1);
+
+    redis.groups.holdEvents(true);
+    redis.run("SET {t}k 1");
+    redis.overflowHistory("{t}large");
+    redis.groups.holdEvents(false);
+    redis.advance(Duration.ofSeconds(4));
+    assertThat(tracked.watchStarts()).isEqualTo(2);
+  }
+
+  @Test
   void allIsForgottenWhileChangesDoNotArrive() {
     RedisFixture.Client client = tracker();
     client.run("GET k");

@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.slot.Slots;
 import dev.flotilla.transfer.SourceKey;
+import dev.flotilla.transfer.TransferException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -142,9 +143,16 @@ final class WritePipeline {
                 write.sharesTransaction
                     && write.await().outcome() == KvAnswer.OutcomeCode.NOT_APPLIED)
             .toList());
-    for (Write write : sent) {
-      unanswered.remove(write.key.name());
-      answers.accept(write.key, write.await());
+    try {
+      for (Write write : sent) {
+        unanswered.remove(write.key.name());
+        answers.accept(write.key, write.await());
+      }
+    } catch (TransferException e) {
+      // The caller may write these keys again, and a write in flight must not overtake that.
+      sent.forEach(Write::await);
+      inFlight.forEach(later -> later.forEach(Write::await));
+      throw e;
     }
   }
 }

@@ -79,6 +79,10 @@ final class ChangeReplicator implements AutoCloseable {
   void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
     feed.subscribe(maxBytes);
+    copy.lists.setLimit(maxBytes / 2);
+    if (!prunes && !feed.equals(ChangeFeed.NONE)) {
+      copy.copiedNames.start(maxBytes / 2);
+    }
   }
 
   ChangeFeed feed() {
@@ -105,7 +109,15 @@ final class ChangeReplicator implements AutoCloseable {
   void forgoVerification(String why) {
     whyUnverifiable = why;
     feed.ignoreStatistics();
+    stopTracking();
+  }
+
+  /**
+   * An unverified shard is written past the port, and tracking would take that for another program.
+   */
+  private void stopTracking() {
     targetChanges.close();
+    copy.lists.clear();
   }
 
   boolean isVerified() {
@@ -121,6 +133,9 @@ final class ChangeReplicator implements AutoCloseable {
 
   /** Takes the changes from both feeds. Returns whether a client has written to the source. */
   boolean collect(boolean upToNow) throws InterruptedException {
+    if (!upToNow) {
+      copy.failovers.pollIfDue();
+    }
     ChangeBatch batch =
         copy.retrying(() -> {
           if (upToNow) {
@@ -134,11 +149,14 @@ final class ChangeReplicator implements AutoCloseable {
     if (batch.loss != null) {
       lose(batch.loss);
       // A key that the old source has named and the new one lacks was lost, not deleted.
-      if (!copy.state().continues(copy.first)) {
+      if (!copy.hasKeptItsData(copy.state())) {
         dirty.clear();
       }
     }
-    ChangeBatch foreign = copy.retrying(targetChanges::take);
+    if (whyUnverifiable().isPresent()) {
+      stopTracking();
+    }
+    ChangeBatch foreign = copy.retrying(() -> targetChanges.take(upToNow));
     if (foreign.loss != null) {
       lose(foreign.loss);
     } else if (!foreign.keys.isEmpty()) {
@@ -162,10 +180,21 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /**
-   * Returns whether some of so many keys that only the target has are deletions that were missed.
+   * Returns whether some of the keys that only the target has may be deletions that were missed.
    */
-  boolean hasMissedDeletions(long extraKeys) {
-    return hasEverLostChanges && extraKeys > ownKeys.orElse(Long.MAX_VALUE);
+  boolean hasMissedDeletions(Findings last) {
+    if (hasSeenAllChanges()) {
+      return false;
+    }
+    return last.extras.stream()
+            .anyMatch(key -> copy.copiedNames.contains(key.database(), key.name()))
+        || (hasEverLostChanges
+            && last.extraKeys()
+                > ownKeys.orElse(copy.copiedNames.isComplete() ? Long.MAX_VALUE : 0));
+  }
+
+  boolean hasSeenAllChanges() {
+    return !hasEverLostChanges && whyUnverifiable().isEmpty();
   }
 
   private void lose(String cause) {
@@ -174,6 +203,7 @@ final class ChangeReplicator implements AutoCloseable {
     }
     hasLostChanges = true;
     hasEverLostChanges = true;
+    stopTracking();
     state = State.UNVERIFIED;
   }
 
@@ -192,6 +222,7 @@ final class ChangeReplicator implements AutoCloseable {
           copy.target.name()
               + " refuses CLIENT TRACKING, which would show other programs' writes to it");
     }
+    copy.lists.clear();
     deletedEarlier += found.deleted;
     found = new Findings(omitted);
     state = State.VERIFYING;
@@ -268,6 +299,7 @@ final class ChangeReplicator implements AutoCloseable {
   /** The source has reported no deletion of these keys, so only pruning may delete them. */
   private void recheck(int database, List<ByteString> names) throws InterruptedException {
     KeyspacePass pass = new KeyspacePass(copy, found, prunes);
+    names.forEach(name -> copy.lists.remove(new DatabaseKey(database, name)));
     boolean sourceHasDatabase = sourceDatabases.contains(database);
     copy.inBatches(
         names,

@@ -9,6 +9,7 @@ import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RefusalException;
 import dev.flotilla.transfer.resp.RespKey;
 import dev.flotilla.transfer.resp.RespSource;
 import java.util.List;
@@ -20,10 +21,9 @@ import java.util.function.Function;
  * cannot write goes through the port, which then names the cause.
  */
 public final class DirectWrites {
-  private static final int MAX_FAILURES_IN_A_ROW = 3;
 
   private final Function<CopyReport, KeyTarget> targets;
-  private int failures;
+  private final FastPathBreaker breaker = new FastPathBreaker();
 
   public DirectWrites(Function<CopyReport, KeyTarget> targets) {
     this.targets = targets;
@@ -32,7 +32,7 @@ public final class DirectWrites {
   /** Returns the keys that are not known to be written. */
   List<RespKey> write(int database, List<RespKey> keys, int maxValueBytes)
       throws InterruptedException {
-    if (failures == MAX_FAILURES_IN_A_ROW) {
+    if (keys.stream().allMatch(key -> key.type() == null) || !breaker.allowsAttempt()) {
       return keys;
     }
     CopyReport report = new CopyReport("", _ -> {});
@@ -50,9 +50,9 @@ public final class DirectWrites {
         };
     try {
       copy(checked, targets.apply(report));
-      failures = 0;
+      breaker.record(true);
     } catch (TransferException e) {
-      failures++;
+      breaker.record(false);
       return keys;
     }
     List<RespKey> gone = keys.stream().filter(key -> key.type() == null).toList();
@@ -62,8 +62,12 @@ public final class DirectWrites {
   private static void copy(KeySource source, KeyTarget target) throws InterruptedException {
     try {
       Copier.copy(source, target, CopyProgress.silent());
-    } catch (OutageException e) {
-      target.flush(); // a write in flight must not overtake its retry
+    } catch (OutageException | RefusalException e) {
+      try {
+        target.flush(); // a write in flight must not overtake its retry
+      } catch (TransferException also) {
+        e.addSuppressed(also); // the source's connection must not be read any further
+      }
       throw e;
     }
   }

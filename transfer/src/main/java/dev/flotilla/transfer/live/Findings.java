@@ -46,8 +46,9 @@ final class Findings {
     }
   }
 
-  void addExtra(DatabaseKey key) {
-    if (extras.size() < MAX_REMEMBERED) {
+  /** A key that was copied decides the result, so the target's own keys must not crowd it out. */
+  void addExtra(DatabaseKey key, boolean wasCopied) {
+    if (extras.size() < (wasCopied ? 2 : 1) * MAX_REMEMBERED) {
       extras.add(key);
     } else {
       furtherExtras++;

@@ -6,8 +6,10 @@ import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.resp.RedisReplies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** One pass over all keys of a shard, which copies or compares them. */
 final class KeyspacePass {
@@ -130,7 +132,7 @@ final class KeyspacePass {
   }
 
   List<ByteString> absentInSource(int database, List<ByteString> keys) throws InterruptedException {
-    List<Reply> types = copy.retrying(() -> copy.source.server.in(database).each("TYPE", keys));
+    List<Reply> types = copy.retrying(() -> copy.sourceTypes(database, keys));
     List<ByteString> absent = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
       String type = RedisReplies.text(types.get(i));
@@ -150,14 +152,26 @@ final class KeyspacePass {
     if (keys.isEmpty()) {
       return;
     }
-    // After a restart or a failover, the target may have the only copy of a key.
-    if (prunes && inspect().continues(copy.first) && found.doubts.isEmpty()) {
-      for (Reply reply : copy.retrying(() -> copy.target.server().in(database).each("DEL", keys))) {
+
+    // An export cannot rule out a flush, because each balancer counts only its own commands.
+    List<ByteString> deletable =
+        prunes
+            ? keys
+            : copy.target.isOurs()
+                ? copy.retrying(() -> copy.copiedNames.deletedAtSource(database, keys))
+                : List.of();
+    Set<ByteString> kept = new LinkedHashSet<>(keys);
+    // After a restart, the target may have the only copy of a key.
+    if (!deletable.isEmpty() && copy.hasKeptItsData(inspect()) && found.doubts.isEmpty()) {
+      for (Reply reply :
+          copy.retrying(() -> copy.target.server().in(database).each("DEL", deletable))) {
         found.deleted += RedisReplies.integer(reply);
       }
-    } else {
-      copy.lastingInTarget(database, keys)
-          .forEach(key -> found.addExtra(new DatabaseKey(database, key)));
+      deletable.forEach(kept::remove);
     }
+    copy.lastingInTarget(database, List.copyOf(kept))
+        .forEach(key ->
+            found.addExtra(
+                new DatabaseKey(database, key), copy.copiedNames.contains(database, key)));
   }
 }

@@ -39,6 +39,7 @@ public final class RedisChanges implements ChangeFeed {
   private final boolean isSaidToNotify;
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
+  private long failovers;
   private boolean readsStatistics = true;
 
   // Writes without any notification refute the operator's word on the setting.
@@ -75,6 +76,7 @@ public final class RedisChanges implements ChangeFeed {
     try {
       link.call("PSUBSCRIBE", "__key*@*__:*");
       subscription = new ChangeSubscription(link, maxBytes, this::parse);
+      failovers = source.failovers();
     } catch (OutageException | RefusalException e) {
       link.close();
       throw e;
@@ -118,8 +120,9 @@ public final class RedisChanges implements ChangeFeed {
     // The batch is taken last, so that a failure of the calls before it loses nothing.
     ChangeSubscription open = Objects.requireNonNull(subscription);
     String loss;
-    if (open.catchUp()) {
-      loss = readsStatistics && blindSpot().isEmpty() ? unreportedChange() : null;
+    if (failovers == source.failovers() && open.catchUp()) {
+      loss =
+          readsStatistics && (blindSpot().isEmpty() || hasNewSetting()) ? unreportedChange() : null;
     } else {
       open.close();
       subscribe(maxBytes);
@@ -133,6 +136,11 @@ public final class RedisChanges implements ChangeFeed {
   @Override
   public void ignoreStatistics() {
     readsStatistics = false;
+  }
+
+  /** CONFIG SET is not replicated, so an operator may have to repeat it at a promoted replica. */
+  private boolean hasNewSetting() {
+    return evidence.flags() != null && !Objects.equals(evidence.flags(), source.setting(SETTING));
   }
 
   private @Nullable String unreportedChange() {

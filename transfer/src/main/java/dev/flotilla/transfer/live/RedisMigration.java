@@ -19,6 +19,8 @@ public final class RedisMigration implements AutoCloseable {
    */
   private static final int HEAP_SHARE = 10;
 
+  private static final int MAX_FAILOVERS_AFTER_STOP = 3;
+
   /**
    * @param overwrites whether the target may have keys
    * @param prunes the same, and those that the source lacks are deleted
@@ -70,22 +72,37 @@ public final class RedisMigration implements AutoCloseable {
     if (!settings.once()) {
       loop.follow(
           host.catchStop(),
-          () -> {
-            announceFullComparison();
-            report.warnOfExtras(
-                shards.stream().mapToLong(shard -> shard.found().extraKeys()).sum(),
-                first().target,
-                settings.prunes());
-          });
+          this::announceFullComparison,
+          () ->
+              report.warnOfExtras(
+                  shards.stream().mapToLong(shard -> shard.found().extraKeys()).sum(),
+                  first().target,
+                  settings.prunes()));
     }
-    CutoverOutcome end = cutOver(hadKeys);
+    CutoverOutcome end = cutOverAtCurrentMasters(hadKeys);
     report.document().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
     Map<Integer, Long> leftOut = databasesLeftOut();
     report.conclude(
-        end, obstacles(end, !leftOut.isEmpty()), first().target, hadKeys, settings.prunes());
+        end,
+        obstacles(end, !leftOut.isEmpty()),
+        first().target,
+        mayHaveOwnKeys(hadKeys),
+        settings.prunes());
     report.warnOfDatabases(leftOut);
     report.document().put("databasesLeftOut", leftOut.keySet());
     return report;
+  }
+
+  /**
+   * Several copies with {@code --overwrite} may start together on an empty target. Keys that only
+   * the target has are then another's, provided that no deletion at this source can have been
+   * missed.
+   */
+  private boolean mayHaveOwnKeys(boolean hadKeys) {
+    return hadKeys
+        || (settings.overwrites()
+            && !settings.once()
+            && shards.stream().allMatch(ChangeReplicator::hasSeenAllChanges));
   }
 
   private ShardCopy first() {
@@ -138,11 +155,32 @@ public final class RedisMigration implements AutoCloseable {
             return true;
           });
       SourceState after = copy.state();
-      hasLostKeys |= !after.continues(copy.first) && after.keys() < copy.first.lastingKeys();
+      hasLostKeys |= !copy.hasKeptItsData(after) && after.keys() < copy.first.lastingKeys();
     }
     long copied = found.keys - found.omittedKeys();
     host.line("%,d keys copied".formatted(copied));
     return copied;
+  }
+
+  /** A comparison counts only if its servers are confirmed as the masters afterwards. */
+  private CutoverOutcome cutOverAtCurrentMasters(boolean hadKeys) throws InterruptedException {
+    for (int attempt = 0; attempt <= MAX_FAILOVERS_AFTER_STOP; attempt++) {
+      long before = failovers();
+      CutoverOutcome end = attempt == 0 ? cutOver(hadKeys) : compareAll();
+      for (ChangeReplicator shard : shards) {
+        shard.copy.retrying(shard.copy.failovers::check);
+      }
+      if (failovers() == before) {
+        return end;
+      }
+    }
+    throw TransferException.failed(
+        "Redis has failed over during each comparison.",
+        "Copy again with --prune when it is stable.");
+  }
+
+  private long failovers() {
+    return shards.stream().mapToLong(shard -> shard.copy.failovers.count()).sum();
   }
 
   private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
@@ -151,8 +189,9 @@ public final class RedisMigration implements AutoCloseable {
         shard.collect(true);
       }
       if (shards.stream()
-          .allMatch(
-              shard -> shard.isVerified() && (hadKeys || shard.found().remembersAllExtras()))) {
+          .allMatch(shard ->
+              shard.isVerified()
+                  && (mayHaveOwnKeys(hadKeys) || shard.found().remembersAllExtras()))) {
         host.line("Comparing the latest changes.");
         Optional<CutoverOutcome> end = new ShortCutover(shards, host).run();
         if (end.isPresent()) {
@@ -164,6 +203,10 @@ public final class RedisMigration implements AutoCloseable {
         shard.repair(true);
       }
     }
+    return compareAll();
+  }
+
+  private CutoverOutcome compareAll() throws InterruptedException {
     host.line("Comparing both sides.");
     return new FullCutover(shards, settings.prunes(), host, report::omit).run();
   }
@@ -200,7 +243,7 @@ public final class RedisMigration implements AutoCloseable {
       obstacles.add(first().target.evictionObstacle());
     }
     if (IntStream.range(0, shards.size())
-        .anyMatch(i -> !end.states().get(i).continues(shards.get(i).copy.first))) {
+        .anyMatch(i -> !shards.get(i).copy.hasKeptItsData(end.states().get(i)))) {
       String restart = "The source may have restarted or failed over during the copy";
       if (hasLostKeys || end.sum(Findings::extraKeys) > 0) {
         obstacles.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
@@ -210,9 +253,9 @@ public final class RedisMigration implements AutoCloseable {
     }
     if (!settings.prunes()
         && IntStream.range(0, shards.size())
-            .anyMatch(i -> shards.get(i).hasMissedDeletions(end.shards().get(i).extraKeys()))) {
+            .anyMatch(i -> shards.get(i).hasMissedDeletions(end.shards().get(i)))) {
       obstacles.add(
-          "Keys were deleted at the source without a notification, and their copies remain.");
+          "Keys may have been deleted at the source without a notification, and their copies remain.");
     }
     // Functions and indexes serve a whole server. Where keys stay, they may be another program's.
     boolean leavesKeys =

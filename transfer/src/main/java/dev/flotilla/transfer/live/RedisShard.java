@@ -1,7 +1,11 @@
 package dev.flotilla.transfer.live;
 
 import dev.flotilla.transfer.TransferException;
+import dev.flotilla.transfer.resp.MasterLocator;
+import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisReplies;
 import dev.flotilla.transfer.resp.RefusalException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -17,12 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param slots those of one master of a Redis Cluster; null = it has all keys
  */
 public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
-  /** The words of a line of CLUSTER NODES before its slots. */
-  private static final int NODE_WORDS = 8;
-
-  /** An address, the port of the cluster's bus, and perhaps a name. */
-  private static final Pattern ADDRESS =
-      Pattern.compile("([\\w.:%-]+):(\\d{1,5})(?:@\\d+)?(?:,([\\w.-]*).*)?");
 
   /**
    * The server itself, or all masters of its Redis Cluster. They are reached with its login.
@@ -32,16 +30,17 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
    */
   public static List<RedisShard> all(RedisEndpoint named, Map<String, String> info, String advice) {
     if ("sentinel".equals(info.get("redis_mode")) || "sentinel".equals(info.get("server_mode"))) {
-      throw TransferException.failed(named + " is a Sentinel.", "Name the master that it watches.");
+      throw TransferException.failed(
+          named + " is a Sentinel.", sentinelAdvice(named.address(), info));
     }
     if (!isOfCluster(info)) {
       return List.of(new RedisShard(named, null));
     }
     List<RedisShard> masters = new ArrayList<>();
     BitSet covered = new BitSet();
-    for (String line : named.clusterNodes().lines().toList()) {
-      List<String> words = List.of(line.split(" ", -1));
-      BitSet slots = RedisScope.slots(words.stream().skip(NODE_WORDS));
+    List<RedisClusterNode> nodes = RedisClusterNode.parse(named.address(), named.clusterNodes());
+    for (RedisClusterNode node : nodes) {
+      BitSet slots = node.slots();
       if (slots.isEmpty()) {
         continue;
       }
@@ -49,8 +48,16 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
         throw new RefusalException(named + " lists two masters for one slot");
       }
       covered.or(slots);
-      boolean isNamed = words.get(2).contains("myself");
-      masters.add(new RedisShard(isNamed ? named : peer(named, words.get(1)), slots));
+      RedisAddress address = node.address();
+      if (address == null) {
+        throw new RefusalException(named + " lists a master without an address");
+      }
+      RedisEndpoint master =
+          address.equals(named.address()) ? named : named.at(address.host(), address.port());
+      MasterLocator locator =
+          new SlotOwnerLocator(
+              node, nodes, other -> clusterNodes(named.at(other.host(), other.port())));
+      masters.add(new RedisShard(master.following(locator), slots));
     }
     if (covered.cardinality() != RedisScope.SLOTS) {
       throw TransferException.failed(
@@ -65,14 +72,17 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
     return "1".equals(info.get("cluster_enabled"));
   }
 
-  private static RedisEndpoint peer(RedisEndpoint named, String announced) {
-    Matcher parts = ADDRESS.matcher(announced);
-    int port = parts.matches() ? Integer.parseInt(parts.group(2)) : 0;
-    if (port < 1 || port > 65_535) {
-      throw new RefusalException(named + " lists a master without an address");
+  private static String clusterNodes(RedisEndpoint node) {
+    try (RedisLink link = node.connect(MasterLocator.TIMEOUT)) {
+      return RedisReplies.bytes(link.call("CLUSTER", "NODES")).toStringUtf8();
     }
-    // A certificate is for a name.
-    boolean byName = named.address().tls() && parts.group(3) != null && !parts.group(3).isEmpty();
-    return named.at(parts.group(byName ? 3 : 1), port);
+  }
+
+  private static String sentinelAdvice(RedisAddress sentinel, Map<String, String> info) {
+    Matcher name = Pattern.compile("name=([\\w.-]+),").matcher(info.getOrDefault("master0", ""));
+    return "Give it with its master's name, as in --redis %s/%s. Separate several Sentinels with commas."
+        .formatted(
+            sentinel.toString().replace("://", "+sentinel://"),
+            name.lookingAt() ? name.group(1) : "mymaster");
   }
 }

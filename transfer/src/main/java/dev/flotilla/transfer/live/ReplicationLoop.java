@@ -48,7 +48,8 @@ final class ReplicationLoop {
    * Verifies the shards, tells the operator when to stop the writers, and follows the changes until
    * then.
    */
-  void follow(BooleanSupplier isStopped, Runnable beforePrompt) throws InterruptedException {
+  void follow(BooleanSupplier isStopped, Runnable afterRound, Runnable beforePrompt)
+      throws InterruptedException {
     CopyProgress progress = host.progress("changes");
     long shownChanges = 0;
     boolean hasPrompted = false;
@@ -58,6 +59,7 @@ final class ReplicationLoop {
         compare(isStopped);
       }
       replicate();
+      afterRound.run();
       boolean isReady =
           whyUnverifiable().isPresent()
               || shards.stream().noneMatch(ChangeReplicator::needsComparison);

@@ -2,7 +2,9 @@ package dev.flotilla.transfer.live;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.resp.DeltaSync;
+import dev.flotilla.transfer.resp.ListSync;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
@@ -14,13 +16,15 @@ import dev.flotilla.transfer.resp.RespWriter;
 import dev.flotilla.transfer.resp.TargetClock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,10 +58,14 @@ public final class ShardCopy implements AutoCloseable {
   /** The source when the copy began. */
   final SourceState first;
 
+  final FailoverMonitor failovers;
+  final CopiedNames copiedNames;
+  final ListHashCache lists = new ListHashCache();
   private final MigrationHost host;
   private BiConsumer<Integer, RespKey> readKeys = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
   private @Nullable DirectWrites direct;
+  private @Nullable DirectReads directReads;
   private long outages;
   private boolean hasSeenOtherPrefix;
 
@@ -67,18 +75,32 @@ public final class ShardCopy implements AutoCloseable {
   /** True if the source has restarted or failed over since {@link #atScanStart}. */
   private boolean isReplaced;
 
+  /** The latest state of the first source, or of a replica that was promoted in its place. */
+  private SourceState lineage;
+
+  private long failoversOfLineage;
+
   public ShardCopy(RedisSource source, SourceState first, CopyTarget target, MigrationHost host) {
     this.source = source;
     this.target = target;
     this.scope = source.scope;
     this.first = first;
     this.atScanStart = first;
+    this.lineage = first;
+    this.copiedNames = new CopiedNames(source.server);
     this.host = host;
+    this.failovers = new FailoverMonitor(target.isOurs() ? source.server : target.server(), host);
   }
 
   /** Lets untracked writes bypass this cluster's Redis port; null for none. */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     direct = writes;
+    return this;
+  }
+
+  /** Lets reads of this cluster bypass its Redis port; null for none. */
+  public ShardCopy withDirectReads(@Nullable DirectReads reads) {
+    directReads = reads;
     return this;
   }
 
@@ -93,7 +115,11 @@ public final class ShardCopy implements AutoCloseable {
     for (int attempt = 1; ; attempt++) {
       try {
         return step.run();
-      } catch (OutageException e) {
+      } catch (OutageException | RefusalException e) {
+        // A demoted master refuses commands with MOVED or READONLY.
+        if (!failovers.poll() && e instanceof RefusalException) {
+          throw e;
+        }
         outages++;
         if (attempt == 1) {
           firstFailure = host.nanoTime();
@@ -111,7 +137,25 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   SourceState state() throws InterruptedException {
-    return retrying(source::state);
+    return retrying(this::readState);
+  }
+
+  private SourceState readState() {
+    SourceState now = source.state();
+    // A master that restarts from an old snapshot claims the history too, but keeps its address.
+    if (now.continues(lineage)
+        || (failovers.count() > failoversOfLineage && now.wasPromotedFrom(lineage))) {
+      lineage = now;
+      failoversOfLineage = failovers.count();
+    }
+    return now;
+  }
+
+  /**
+   * Returns false if the source has restarted, or was replaced by another server than its replica.
+   */
+  boolean hasKeptItsData(SourceState latest) {
+    return latest.continues(lineage);
   }
 
   /** Marks the start of a scan: a key that this incarnation of the source lacks was deleted. */
@@ -144,7 +188,7 @@ public final class ShardCopy implements AutoCloseable {
       int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> setsAside)
       throws InterruptedException {
     return retrying(() -> {
-      TargetClock clock = targetClock();
+      TargetClock clock = clockOf(target.server());
       List<RespKey> read = new ArrayList<>(open(database, keys, clock));
       if (database >= target.databases()) {
         return read.stream()
@@ -152,11 +196,14 @@ public final class ShardCopy implements AutoCloseable {
             .collect(Collectors.toMap(RespKey::name, _ -> target.lacksDatabase(), (one, _) -> one));
       }
       // A key that one source has named and the next one lacks was lost, not deleted.
-      if (read.stream().anyMatch(RespKey::isAbsent) && !source.state().continues(atScanStart)) {
+      if (read.stream().anyMatch(RespKey::isAbsent)
+          && !source.state().continues(atScanStart)
+          && !hasKeptItsData(readState())) {
         isReplaced = true;
         read.removeIf(RespKey::isAbsent);
       }
       read.removeIf(setsAside);
+      read.forEach(key -> lists.remove(new DatabaseKey(database, key.name())));
       List<RespKey> rest =
           isTracked || direct == null ? read : direct.write(database, read, target.maxValueBytes());
       return RespTarget.copy(database, rest, writer(database, clock));
@@ -167,8 +214,19 @@ public final class ShardCopy implements AutoCloseable {
       throws InterruptedException {
     long outagesBefore = outages;
     return retrying(() -> {
-      TargetClock clock = targetClock();
+      TargetClock clock = clockOf(target.server());
       RespKey original = open(key.database(), List.of(key.name()), clock).getFirst();
+      long[] known = lists.remove(key);
+      if (original.type() == KeyType.LIST) {
+        ListSync sync =
+            new ListSync(
+                original, known, target.server().in(key.database()), writer(key.database(), clock));
+        DeltaSync.Result result = sync.run();
+        if (result == DeltaSync.Result.UPDATED || result == DeltaSync.Result.WAS_EQUAL) {
+          lists.put(key, sync.hashes());
+        }
+        return result;
+      }
       // An interrupted attempt may have left gaps among the entries.
       return DeltaSync.run(
           original,
@@ -184,10 +242,15 @@ public final class ShardCopy implements AutoCloseable {
       if (database >= target.databases()) {
         return originals.stream().filter(key -> !key.isAbsent()).map(RespKey::name).toList();
       }
-      List<RespKey> copies = RespKey.openCopies(target.server().in(database), originals);
-      return IntStream.range(0, keys.size())
-          .filter(i -> !originals.get(i).matches(copies.get(i)))
-          .mapToObj(keys::get)
+      Map<ByteString, RespKey> copies =
+          readDirectly(target.server(), database, keys, host::currentTimeMillis);
+      RespKey.openCopies(
+              target.server().in(database),
+              originals.stream().filter(key -> !copies.containsKey(key.name())).toList())
+          .forEach(key -> copies.put(key.name(), key));
+      return originals.stream()
+          .filter(key -> !key.matches(Objects.requireNonNull(copies.get(key.name()))))
+          .map(RespKey::name)
           .toList();
     });
   }
@@ -211,9 +274,51 @@ public final class ShardCopy implements AutoCloseable {
             .toList());
   }
 
+  /** Returns the source's replies to TYPE. */
+  List<Reply> sourceTypes(int database, List<ByteString> names) {
+    Map<ByteString, RespKey> known =
+        readDirectly(source.server, database, names, host::currentTimeMillis);
+    Iterator<Reply> rest =
+        source.server.in(database).each("TYPE", without(names, known)).iterator();
+    return names.stream()
+        .map(name -> {
+          RespKey key = known.get(name);
+          return key == null
+              ? rest.next()
+              : Reply.bulk(key.type() == null ? "none" : key.type().redisName());
+        })
+        .toList();
+  }
+
+  /** Returns the keys that can be read past the port, which are none if the server is a Redis. */
+  private Map<ByteString, RespKey> readDirectly(
+      RedisEndpoint server, int database, List<ByteString> names, LongSupplier clock) {
+    if (directReads == null
+        || names.isEmpty()
+        || target.isOurs() != server.equals(target.server())) {
+      return new HashMap<>();
+    }
+    RedisLink link = server.in(database);
+    return directReads.read(
+        database,
+        names.stream().map(name -> RespKey.absent(link, name, clock)).toList(),
+        clockOf(server));
+  }
+
+  private static List<ByteString> without(List<ByteString> names, Map<ByteString, RespKey> known) {
+    return names.stream().filter(name -> !known.containsKey(name)).toList();
+  }
+
   private List<RespKey> open(int database, List<ByteString> names, LongSupplier clock) {
-    List<RespKey> keys = RespKey.open(source.server.in(database), names, clock);
-    keys.forEach(key -> readKeys.accept(database, key));
+    Map<ByteString, RespKey> known = readDirectly(source.server, database, names, clock);
+    List<RespKey> keys = new ArrayList<>(known.values());
+    keys.addAll(RespKey.open(source.server.in(database), without(names, known), clock));
+    for (RespKey key : keys) {
+      readKeys.accept(database, key);
+      if (key.type() != null) {
+        copiedNames.add(database, key.name());
+      }
+    }
     // Values that find no room are transferred twice, so batches follow their size.
     long fitting = keys.stream().filter(key -> !key.lackedRoom()).count();
     if (fitting < keys.size() - 1) {
@@ -224,8 +329,8 @@ public final class ShardCopy implements AutoCloseable {
     return keys;
   }
 
-  private TargetClock targetClock() {
-    return new TargetClock(target.server().ask("TIME"), host::nanoTime, host.currentTimeMillis());
+  private TargetClock clockOf(RedisEndpoint server) {
+    return new TargetClock(server.ask("TIME"), host::nanoTime, host.currentTimeMillis());
   }
 
   private RespWriter writer(int database, TargetClock clock) {

@@ -120,4 +120,10 @@ public record SourceState(Map<String, String> info, long connection) {
   private boolean agrees(SourceState other, String field) {
     return Objects.equals(info.get(field), other.info.get(field));
   }
+
+  /** Returns whether this server took over the replication history of that master. */
+  boolean wasPromotedFrom(SourceState master) {
+    String history = master.info.get("master_replid");
+    return history != null && is("master_replid2", history);
+  }
 }

@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.live;
 
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisReplies;
@@ -21,12 +22,21 @@ final class TargetChanges implements AutoCloseable {
 
   private static final Pattern UNREPORTED = Pattern.compile("swapdb");
 
+  private static final String STARTS = "flotilla_tracking_starts";
+  private static final String MISSED = "This cluster may have changed without an invalidation";
+
   private final CopyTarget target;
   private final RedisEndpoint server;
   private final RedisScope scope;
   private @Nullable ChangeSubscription subscription;
   private long connection;
   private long evictedKeys;
+
+  /**
+   * How often the balancer's watch had started; null for Redis, and for a balancer of release 0.5.
+   */
+  private volatile @Nullable String watchStarts;
+
   private CommandCounters counters = new CommandCounters(Map.of());
 
   TargetChanges(CopyTarget target, RedisScope scope) {
@@ -38,7 +48,7 @@ final class TargetChanges implements AutoCloseable {
   /** Returns false if the target does not offer tracking. */
   boolean subscribe(long maxBytes) {
     close();
-    server.close(); // ends the earlier tracking
+    server.close(); // an interrupted attempt may have turned tracking on
     String process = server.info().get("run_id");
     connection = server.connections();
     evictedKeys = target.evictedKeys();
@@ -48,6 +58,7 @@ final class TargetChanges implements AutoCloseable {
       try {
         if (Objects.equals(process, RedisReplies.infoFields(link.ask("INFO")).get("run_id"))) {
           if (redirectTo(link)) {
+            watchStarts = target.isOurs() ? statistics().get(STARTS) : null;
             subscription = new ChangeSubscription(link, maxBytes, this::parse);
           }
           break;
@@ -73,21 +84,25 @@ final class TargetChanges implements AutoCloseable {
       RedisReplies.strings(names).stream()
           .filter(scope::hasName)
           .forEach(name -> batch.add(new DatabaseKey(0, name), false, false));
-    } else if (!target.isOurs()) {
-      // Flotilla names each key of a flush. It sends this message whenever its watch is late.
-      batch.loss = "The target was flushed";
+    } else if (watchStarts == null) {
+      // Flotilla also sends this message when its watch is only late, so its statistics decide.
+      batch.loss = target.isOurs() ? MISSED : "The target was flushed";
     }
   }
 
-  /** After a batch with a loss, all batches are empty until the next subscription. */
-  ChangeBatch take() throws InterruptedException {
+  /**
+   * After a batch with a loss, all batches are empty until the next subscription.
+   *
+   * @param upToNow whether late invalidations count as an outage, so that the caller waits for them
+   */
+  ChangeBatch take(boolean upToNow) throws InterruptedException {
     ChangeSubscription open = subscription;
     if (open == null) {
       return new ChangeBatch(0);
     }
-    String loss = target.isOurs() ? null : unreportedChange();
+    String loss = target.isOurs() ? missedInvalidations(upToNow) : unreportedChange();
     server.ask("PING"); // keeps the tracking connection from a timeout, and shows if it is broken
-    if (!open.catchUp() || server.connections() != connection) {
+    if (server.connections() != connection || !open.catchUp()) {
       loss = "The connection to " + target.name() + " was lost";
     }
     ChangeBatch batch = open.take();
@@ -96,6 +111,21 @@ final class TargetChanges implements AutoCloseable {
       close();
     }
     return batch;
+  }
+
+  private Map<String, String> statistics() {
+    return RedisReplies.infoFields(server.ask("INFO", "stats"));
+  }
+
+  private @Nullable String missedInvalidations(boolean upToNow) {
+    Map<String, String> now = statistics();
+    if (server.connections() != connection || !Objects.equals(watchStarts, now.get(STARTS))) {
+      return MISSED;
+    }
+    if (upToNow && "0".equals(now.get("flotilla_tracking_current"))) {
+      throw new OutageException(server + " is late with its invalidations", null);
+    }
+    return null;
   }
 
   private @Nullable String unreportedChange() {
@@ -115,6 +145,7 @@ final class TargetChanges implements AutoCloseable {
     if (subscription != null) {
       subscription.close();
       subscription = null;
+      server.close(); // ends the tracking
     }
   }
 }

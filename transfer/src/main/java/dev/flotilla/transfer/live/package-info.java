@@ -25,7 +25,10 @@
  *   <li>With {@code --prefix} or {@code /N}, other keys may be written, search indexes only cause a
  *       warning, and no functions are copied.
  *   <li>A replica must have its master, for whose next message the comparison waits up to a minute.
- *       Keys that a source lacks after a restart or a failover stay, even with {@code --prune}.
+ *       Keys that a source lacks after a restart stay, even with {@code --prune}.
+ *   <li>{@link dev.flotilla.transfer.live.FailoverMonitor} follows the master that Sentinels or a
+ *       Redis Cluster name. A failover counts as a lost subscription, and a promoted replica as the
+ *       same source. Any other change of the server counts as a restart.
  *   <li>Expiry times stay the same if the source is Redis 7.0 or later and both clocks agree.
  *       Otherwise the time to live is copied. The idle times of consumers start anew.
  * </ul>

@@ -27,8 +27,7 @@ public final class DeltaSync {
   }
 
   /** Two sets of this many hashes take a quarter of the heap. */
-  private static final int MAX_ELEMENTS =
-      (int) Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 64);
+  static final int MAX_ELEMENTS = (int) Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 64);
 
   private static final long MAX_SURPLUS_BYTES = 16 << 20;
   private static final int ELEMENT_OVERHEAD_BYTES = 128;
@@ -92,10 +91,7 @@ public final class DeltaSync {
   }
 
   private void writeMissing(ElementHashes present, boolean hasSameMetadata, RespKey copy) {
-    if (original.expiresAtMillis() == 0 && copy.expiresAtMillis() != 0) {
-      writer.send(name, "PERSIST", name);
-    }
-    writer.expire(name, original.expiresAtMillis());
+    writer.copyExpiry(original, copy);
     TreeStream.Id oldest = copy.stream().firstId();
     Consumer<Element> write =
         element -> {

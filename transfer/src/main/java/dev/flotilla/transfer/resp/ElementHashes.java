@@ -100,6 +100,14 @@ final class ElementHashes {
     return Arrays.binarySearch(hashes, 0, size, hash);
   }
 
+  /**
+   * Returns the hashes in the order of their addition, unless they are sealed; none after an
+   * overflow.
+   */
+  long[] toArray() {
+    return Arrays.copyOf(hashes, hasOverflowed ? 0 : size);
+  }
+
   int size() {
     return size;
   }

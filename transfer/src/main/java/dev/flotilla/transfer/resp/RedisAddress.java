@@ -64,6 +64,11 @@ public record RedisAddress(
         "In a password, write % as %25. Leave out a library's options after the ?.");
   }
 
+  /** Returns another server's address, with the same login and database. */
+  public RedisAddress at(String otherHost, int otherPort) {
+    return new RedisAddress(tls, otherHost, otherPort, user, password, database);
+  }
+
   public RedisAddress withLogin(String name, @Nullable String secret) {
     return new RedisAddress(tls, host, port, name, secret, database);
   }

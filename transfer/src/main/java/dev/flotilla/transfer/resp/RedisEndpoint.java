@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.resp;
 
 import dev.flotilla.redis.resp.Reply;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +14,10 @@ public final class RedisEndpoint implements AutoCloseable {
   /** Enough for INFO and for any key that fits the target. */
   private static final int MIN_STRING_BYTES = 1 << 20;
 
-  private final RedisAddress address;
   private final RedisTls tls;
+  private RedisAddress address;
+  private @Nullable MasterLocator locator;
+  private long failovers;
   private int maxStringBytes = MIN_STRING_BYTES;
   private @Nullable RedisLink link;
   private int selected;
@@ -31,10 +34,28 @@ public final class RedisEndpoint implements AutoCloseable {
 
   /** Another server, with the same login. */
   public RedisEndpoint at(String host, int port) {
-    return new RedisEndpoint(
-        new RedisAddress(
-            address.tls(), host, port, address.user(), address.password(), address.database()),
-        tls);
+    return new RedisEndpoint(address.at(host, port), tls);
+  }
+
+  /** Makes this endpoint stand for whichever server the locator names. */
+  public RedisEndpoint following(MasterLocator masters) {
+    locator = masters;
+    return this;
+  }
+
+  /** Moves to the current master. Fails as {@link MasterLocator#locate} does. */
+  public void relocate() {
+    RedisAddress master = locator == null ? address : locator.locate();
+    if (!master.equals(address)) {
+      close();
+      address = master;
+      failovers++;
+    }
+  }
+
+  /** Counts the moves to another master. */
+  public long failovers() {
+    return failovers;
   }
 
   public void expectStringsOf(int bytes) {
@@ -46,7 +67,11 @@ public final class RedisEndpoint implements AutoCloseable {
 
   /** A further connection, which the caller closes. */
   public RedisLink connect() {
-    RedisLink opened = new RedisLink(address, tls, maxStringBytes);
+    return connect(RedisLink.CALL_TIMEOUT);
+  }
+
+  public RedisLink connect(Duration timeout) {
+    RedisLink opened = new RedisLink(address, tls, maxStringBytes, timeout);
     try {
       opened.logIn();
       return opened;
@@ -99,7 +124,11 @@ public final class RedisEndpoint implements AutoCloseable {
   }
 
   public Map<String, String> info() {
-    return RedisReplies.infoFields(link().call("INFO"));
+    Map<String, String> info = RedisReplies.infoFields(link().call("INFO"));
+    if (locator != null && !info.getOrDefault("role", "master").equals("master")) {
+      throw new OutageException(address + " is no longer a master", null);
+    }
+    return info;
   }
 
   /** Sends a command that concerns no database, and that the server may refuse. */

@@ -40,11 +40,15 @@ public final class RedisLink implements AutoCloseable {
    * @param maxStringBytes a longer string is cut after one more byte, so it is still too long
    */
   public RedisLink(RedisAddress address, RedisTls tls, int maxStringBytes) {
+    this(address, tls, maxStringBytes, CALL_TIMEOUT);
+  }
+
+  RedisLink(RedisAddress address, RedisTls tls, int maxStringBytes, Duration timeout) {
     this.address = address;
 
     Socket plain = new Socket();
     try {
-      int millis = (int) CALL_TIMEOUT.toMillis();
+      int millis = (int) timeout.toMillis();
       plain.connect(new InetSocketAddress(address.host(), address.port()), millis);
       plain.setSoTimeout(millis);
       plain.setTcpNoDelay(true);

@@ -96,6 +96,26 @@ public final class RespKey {
     return copies;
   }
 
+  /** Returns a key that is known to be absent. */
+  public static RespKey absent(RedisLink link, ByteString name, LongSupplier clockMillis) {
+    return new RespKey(link, name, clockMillis);
+  }
+
+  /**
+   * Gives an absent key a value that was read whole in another way. Streams are not supported.
+   *
+   * @param expiresAtMillis on the server's clock, which shows {@code serverMillis} now; 0 for never
+   */
+  public void preload(
+      KeyType kind, List<Element> elements, long expiresAtMillis, long serverMillis) {
+    type = kind;
+    firstPage = new ElementPage(elements, null);
+    instantMillis = expiresAtMillis;
+    if (expiresAtMillis != 0) {
+      setTimeToLive(Reply.integer(Math.max(0, expiresAtMillis - serverMillis)));
+    }
+  }
+
   /** Opens the key of this name at another server. */
   RespKey reopenAt(RedisLink other) {
     return open(other, List.of(name), clockMillis).getFirst();
@@ -199,6 +219,10 @@ public final class RespKey {
     return stream.hasGroups();
   }
 
+  void discardFirstPage() {
+    firstPage = null;
+  }
+
   StreamSummary stream() {
     return stream;
   }
@@ -262,27 +286,72 @@ public final class RespKey {
    * @param start null to read nothing
    */
   void readPages(@Nullable String start, Consumer<Element> elements) {
+    if (type == KeyType.LIST) {
+      readList(elements);
+      return;
+    }
     String from = start;
     if (firstPage != null && ElementPage.START.equals(from)) {
       from = firstPage.next();
       firstPage.elements().forEach(elements);
     }
     for (int count = FIRST_PAGE; from != null && type != null; ) {
-      Reply reply =
-          link.pipeline(
-                  List.of(ElementPage.request(type, name, from, count, stream.header().lastId())))
-              .getFirst();
-      if (isTooLarge(reply) && count > 1) {
-        count = Math.max(1, count / 8);
-      } else if (reply instanceof Reply.Failure) {
-        refused(reply);
-      } else {
-        ElementPage page = ElementPage.of(type, reply, from, count);
+      ElementPage page = readPage(type, from, count);
+      if (page != null) {
         page.elements().forEach(elements);
         from = page.next();
-        count = Math.min(MAX_PAGE, 2 * count);
       }
+      count = nextCount(count, page);
     }
+  }
+
+  private void readList(Consumer<Element> elements) {
+    ListCursor cursor = new ListCursor();
+    if (firstPage != null) {
+      cursor
+          .advance(firstPage.elements(), firstPage.next() == null ? Integer.MAX_VALUE : FIRST_PAGE)
+          .forEach(elements);
+    }
+    for (int count = FIRST_PAGE; !cursor.hasEnded() && type != null; ) {
+      ElementPage page = readPage(type, Long.toString(cursor.start(count)), count);
+      if (page != null) {
+        cursor.advance(page.elements(), count).forEach(elements);
+      }
+      count = nextCount(count, page);
+    }
+  }
+
+  /** Reads a list's elements from one index up to another, which is excluded. */
+  void readRange(long from, long to, Consumer<Element> elements) {
+    long next = from;
+    for (int count = FIRST_PAGE; next < to && type != null; ) {
+      count = (int) Math.min(count, to - next);
+      ElementPage page = readPage(type, Long.toString(next), count);
+      if (page != null) {
+        page.elements().forEach(elements);
+        next += count;
+      }
+      count = nextCount(count, page);
+    }
+  }
+
+  /** Returns null if the page is too large, or if the key cannot be read. */
+  private @Nullable ElementPage readPage(KeyType kind, String from, int count) {
+    Reply reply =
+        link.pipeline(
+                List.of(ElementPage.request(kind, name, from, count, stream.header().lastId())))
+            .getFirst();
+    if (!(reply instanceof Reply.Failure)) {
+      return ElementPage.of(kind, reply, from, count);
+    }
+    if (!isTooLarge(reply) || count == 1) {
+      refused(reply);
+    }
+    return null;
+  }
+
+  private static int nextCount(int count, @Nullable ElementPage page) {
+    return page == null ? Math.max(1, count / 8) : Math.min(MAX_PAGE, 2 * count);
   }
 
   /** Reads both keys, and returns whether they have the same type, expiry and elements. */

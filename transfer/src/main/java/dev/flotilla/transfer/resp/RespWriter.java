@@ -113,6 +113,18 @@ public final class RespWriter {
     }
   }
 
+  void prepend(ByteString list, Element element) {
+    append("LPUSH", list, ((Element.Value) element).value());
+  }
+
+  /** Gives an existing copy the expiry of its original. */
+  void copyExpiry(RespKey original, RespKey copy) {
+    if (original.expiresAtMillis() == 0 && copy.expiresAtMillis() != 0) {
+      send(copy.name(), "PERSIST", copy.name());
+    }
+    expire(copy.name(), original.expiresAtMillis());
+  }
+
   /** Removes an element of any collection but a list. */
   void remove(ByteString key, Element element) {
     switch (element) {

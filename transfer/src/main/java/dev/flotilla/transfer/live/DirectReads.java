@@ -1,0 +1,113 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.redis.dump.DumpException;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.transfer.AbandonedValueException;
+import dev.flotilla.transfer.cluster.StoreConnection;
+import dev.flotilla.transfer.resp.RespKey;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+
+/**
+ * Reads this cluster's strings and small collections past the Redis port, where each key would cost
+ * up to four commands and each pipeline a transaction over all groups. This is only a fast path:
+ * the keys that it leaves out are read through the port.
+ */
+public final class DirectReads {
+  private static final int KEYS_PER_READ = 500;
+  private static final int READS_IN_FLIGHT = 4;
+  private static final long MAX_BATCH_BYTES = 16 << 20;
+  private static final int ELEMENT_OVERHEAD_BYTES = 64;
+
+  private final StoreConnection cluster;
+  private final FastPathBreaker breaker = new FastPathBreaker();
+  private long batchBytes;
+
+  public DirectReads(StoreConnection cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Loads the values of keys that start out absent.
+   *
+   * @return the keys that are now known, with a value or as absent, by their names
+   */
+  Map<ByteString, RespKey> read(int database, List<RespKey> keys, LongSupplier clusterMillis) {
+    Map<ByteString, RespKey> known = new HashMap<>();
+    if (!breaker.allowsAttempt()) {
+      return known;
+    }
+    Function<RespKey, ByteString> stored = key -> RedisKeys.of(database, key.name());
+    List<List<RespKey>> reads =
+        keys.stream()
+            .collect(Collectors.groupingBy(stored.andThen(cluster::groupOf)))
+            .values()
+            .stream()
+            .flatMap(group -> group.stream().gather(Gatherers.windowFixed(KEYS_PER_READ)))
+            .toList();
+    Queue<CompletableFuture<KvAnswer>> inFlight = new ArrayDeque<>();
+    batchBytes = 0;
+    boolean isAnswered = false;
+    for (int next = 0, sent = 0; next < reads.size() && batchBytes < MAX_BATCH_BYTES; next++) {
+      while (sent < reads.size() && inFlight.size() < READS_IN_FLIGHT) {
+        inFlight.add(
+            cluster.send(
+                CollectionReader.request(reads.get(sent++).stream().map(stored).toList())));
+      }
+      if (inFlight.remove().join() instanceof KvAnswer.Committed all) {
+        isAnswered = true;
+        for (int i = 0; i < all.results().size() && batchBytes < MAX_BATCH_BYTES; i++) {
+          RespKey key = reads.get(next).get(i);
+          if (load(
+              key,
+              new KvAnswer.Committed(all.group(), all.term(), List.of(all.results().get(i))),
+              clusterMillis)) {
+            known.put(key.name(), key);
+          }
+        }
+      }
+    }
+    breaker.record(isAnswered);
+    return known;
+  }
+
+  private boolean load(RespKey key, KvAnswer root, LongSupplier clusterMillis) {
+    try {
+      CollectionReader reader =
+          CollectionReader.open(DirectReads::refusePages, key.name(), root).orElse(null);
+      if (reader == null) {
+        return true;
+      }
+      if (reader.type() == KeyType.STREAM) {
+        return false;
+      }
+      List<Element> elements = reader.next();
+      if (reader.hasMore()) {
+        return false;
+      }
+      elements.forEach(element -> batchBytes += element.bytes() + ELEMENT_OVERHEAD_BYTES);
+      key.preload(reader.type(), elements, reader.expiresAtMillis(), clusterMillis.getAsLong());
+      return true;
+    } catch (DumpException | AbandonedValueException e) {
+      return false;
+    }
+  }
+
+  private static KvAnswer refusePages(KvRequest request) {
+    throw new AbandonedValueException();
+  }
+}

@@ -1,0 +1,55 @@
+package dev.flotilla.transfer.live;
+
+import dev.flotilla.transfer.resp.RedisAddress;
+import java.util.BitSet;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One line of CLUSTER NODES.
+ *
+ * @param address null if the line has none
+ */
+record RedisClusterNode(
+    String id, @Nullable RedisAddress address, boolean isSuspected, long epoch, BitSet slots) {
+  private static final int WORDS_BEFORE_SLOTS = 8;
+
+  /** Matches an address, the port of the cluster's bus, and perhaps a name. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("([\\w.:%-]+):(\\d{1,5})(?:@\\d+)?(?:,([\\w.-]*).*)?");
+
+  /**
+   * @param asked the node that has answered, which keeps the address by which it was reached
+   */
+  static List<RedisClusterNode> parse(RedisAddress asked, String nodes) {
+    return nodes
+        .lines()
+        .map(line -> List.of(line.split(" ", -1)))
+        .filter(words -> words.size() >= WORDS_BEFORE_SLOTS)
+        .map(words ->
+            new RedisClusterNode(
+                words.getFirst(),
+                words.get(2).contains("myself") ? asked : peer(asked, words.get(1)),
+                words.get(2).matches(".*\\bfail\\b.*"),
+                words.get(6).matches("\\d{1,18}") ? Long.parseLong(words.get(6)) : 0,
+                RedisScope.slots(words.stream().skip(WORDS_BEFORE_SLOTS))))
+        .toList();
+  }
+
+  boolean hasSlots() {
+    return !slots.isEmpty();
+  }
+
+  private static @Nullable RedisAddress peer(RedisAddress asked, String announced) {
+    Matcher parts = ADDRESS.matcher(announced);
+    int port = parts.matches() ? Integer.parseInt(parts.group(2)) : 0;
+    if (port < 1 || port > 65_535) {
+      return null;
+    }
+    // A certificate is for a name.
+    boolean byName = asked.tls() && parts.group(3) != null && !parts.group(3).isEmpty();
+    return asked.at(parts.group(byName ? 3 : 1), port);
+  }
+}

@@ -1,0 +1,85 @@
+package dev.flotilla.transfer.live;
+
+import dev.flotilla.transfer.resp.MasterLocator;
+import dev.flotilla.transfer.resp.OutageException;
+import dev.flotilla.transfer.resp.RedisAddress;
+import dev.flotilla.transfer.resp.RefusalException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Finds the master of one shard of a Redis Cluster. The owner with the highest configuration epoch
+ * wins, and a node that reaches only a minority of the masters is ignored.
+ */
+final class SlotOwnerLocator implements MasterLocator {
+  /** A replaced master may not know it yet, so a second node is asked too. */
+  private static final int WANTED_ANSWERS = 2;
+
+  private final Function<RedisAddress, String> clusterNodes;
+  private final List<RedisAddress> nodes;
+  private RedisClusterNode master;
+
+  /**
+   * @param clusterNodes sends CLUSTER NODES to a node
+   */
+  SlotOwnerLocator(
+      RedisClusterNode master,
+      List<RedisClusterNode> all,
+      Function<RedisAddress, String> clusterNodes) {
+    this.master = master;
+    this.clusterNodes = clusterNodes;
+    this.nodes =
+        new ArrayList<>(all.stream().flatMap(node -> Stream.ofNullable(node.address())).toList());
+  }
+
+  @Override
+  public RedisAddress locate() {
+    Set<RedisAddress> order =
+        new LinkedHashSet<>(List.of(Objects.requireNonNull(master.address())));
+    order.addAll(nodes);
+    int answers = 0;
+    String failure = "";
+    for (Iterator<RedisAddress> rest = order.iterator();
+        rest.hasNext() && answers < WANTED_ANSWERS; ) {
+      RedisAddress node = rest.next();
+      try {
+        ask(node);
+        answers++;
+      } catch (OutageException | RefusalException e) {
+        failure = String.valueOf(e.getMessage());
+        nodes.remove(node);
+        nodes.addLast(node);
+      }
+    }
+    if (answers == 0) {
+      throw new OutageException(
+          "no node of the Redis Cluster confirms its master: " + failure, null);
+    }
+    return Objects.requireNonNull(master.address());
+  }
+
+  private void ask(RedisAddress node) {
+    List<RedisClusterNode> owners =
+        RedisClusterNode.parse(node, clusterNodes.apply(node)).stream()
+            .filter(RedisClusterNode::hasSlots)
+            .toList();
+    if (2 * owners.stream().filter(RedisClusterNode::isSuspected).count() > owners.size()) {
+      throw new OutageException(node + " reaches only a minority of the masters", null);
+    }
+    for (RedisClusterNode owner : owners) {
+      // A master with other slots is the result of resharding, which a copy does not follow.
+      if (owner.slots().equals(master.slots())
+          && owner.epoch() > master.epoch()
+          && !owner.id().equals(master.id())
+          && owner.address() != null) {
+        master = owner;
+      }
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package dev.flotilla.transfer.resp;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.dump.Element;
+import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.transfer.resp.DeltaSync.Result;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Brings the copy of a long list up to date by keeping one run of elements that both sides share,
+ * and replacing what lies before and after it. So a queue costs writes only for its pushes and
+ * pops.
+ *
+ * <p>The source is still read whole. A notification does not tell how many elements were pushed or
+ * popped, and values may repeat, so equal ends would not prove that the middle is equal.
+ */
+public final class ListSync {
+  /** This many equal elements in a row are taken for the start of the shared run. */
+  private static final int MATCH_ELEMENTS = 32;
+
+  private static final long MAX_HEAD_BYTES = 32 << 20;
+  private static final int ELEMENT_OVERHEAD_BYTES = 96;
+
+  private enum Stage {
+    HEAD,
+    SHARED,
+    TAIL,
+    NOTHING_SHARED
+  }
+
+  private final RespKey original;
+  private final ByteString name;
+  private final RedisLink target;
+  private final RespWriter writer;
+  private final ElementHashes wanted = new ElementHashes(DeltaSync.MAX_ELEMENTS / 2);
+
+  /** The source's elements before the shared run, which must be pushed in reverse. */
+  private final List<Element> head = new ArrayList<>();
+
+  private long headBytes;
+  private int nextSearch = MATCH_ELEMENTS;
+  private Stage stage = Stage.HEAD;
+  private long[] present;
+  private int sharedFrom;
+  private int sharedTo;
+
+  /**
+   * @param known the {@link #hashes} of an earlier run if the copy is unchanged since; otherwise
+   *     empty
+   */
+  public ListSync(RespKey original, long[] known, RedisLink target, RespWriter writer) {
+    this.original = original;
+    this.name = original.name();
+    this.present = known;
+    this.target = target;
+    this.writer = writer;
+  }
+
+  /** Returns the hashes of the copy's elements after a run that has left both sides equal. */
+  public long[] hashes() {
+    return present;
+  }
+
+  public Result run() {
+    RespKey copy = original.reopenAt(target);
+    long length = copy.size();
+    if (copy.type() != KeyType.LIST
+        || Math.max(length, original.size()) > DeltaSync.MAX_ELEMENTS / 2) {
+      return Result.FAILED;
+    }
+    if (present.length != length) {
+      present = read(copy, 0, (int) length);
+    }
+    writer.copyExpiry(original, copy);
+    writer.flush();
+    // A busy queue has left its first page far behind while the copy was read.
+    original.discardFirstPage();
+    original.read(this::accept);
+    if (stage == Stage.HEAD) {
+      findSharedRun();
+    }
+    if (stage == Stage.SHARED) {
+      replaceHead();
+    }
+    writer.flush();
+    present = wanted.toArray();
+    if (stage != Stage.TAIL
+        || present.length == 0
+        || original.type() == null
+        || !writer.failures().isEmpty()) {
+      return Result.FAILED;
+    }
+    if (!hasWantedEnds(original.reopenAt(target))) {
+      return Result.DIFFERS;
+    }
+    return sharedTo - sharedFrom == length && present.length == length
+        ? Result.WAS_EQUAL
+        : Result.UPDATED;
+  }
+
+  private void accept(Element element) {
+    long hash = hash(element);
+    wanted.add(hash);
+    if (stage == Stage.SHARED && (sharedTo == present.length || present[sharedTo] != hash)) {
+      replaceHead();
+    }
+    switch (stage) {
+      case HEAD -> addToHead(element);
+      case SHARED -> sharedTo++;
+      case TAIL -> writer.add(name, KeyType.LIST, element);
+      case NOTHING_SHARED -> {}
+    }
+  }
+
+  private void addToHead(Element element) {
+    head.add(element);
+    headBytes += element.bytes() + ELEMENT_OVERHEAD_BYTES;
+    if (head.size() == nextSearch) {
+      nextSearch += nextSearch / 2;
+      findSharedRun();
+    } else if (headBytes > MAX_HEAD_BYTES) {
+      stage = Stage.NOTHING_SHARED;
+      findSharedRun();
+    }
+  }
+
+  /** Looks for the latest elements in the copy, and extends a match towards the head. */
+  private void findSharedRun() {
+    long[] read = wanted.toArray();
+    int count = Math.min(MATCH_ELEMENTS, read.length);
+    for (int end = count; count > 0 && end <= present.length; end++) {
+      if (Arrays.equals(present, end - count, end, read, read.length - count, read.length)) {
+        sharedTo = end;
+        sharedFrom = end;
+        while (sharedFrom > 0
+            && !head.isEmpty()
+            && present[sharedFrom - 1] == read[head.size() - 1]) {
+          sharedFrom--;
+          head.removeLast();
+        }
+        stage = Stage.SHARED;
+        return;
+      }
+    }
+  }
+
+  private void replaceHead() {
+    if (sharedTo - sharedFrom < present.length) {
+      writer.send(name, "LTRIM", name, sharedFrom, sharedTo - 1);
+    }
+    head.reversed().forEach(element -> writer.prepend(name, element));
+    stage = Stage.TAIL;
+  }
+
+  /** Reads back what was written, and the first and the last element that were kept. */
+  private boolean hasWantedEnds(RespKey copy) {
+    return original.matchesMetadata(copy)
+        && copy.size() == present.length
+        && matches(copy, 0, head.size() + 1)
+        && matches(copy, head.size() + sharedTo - sharedFrom - 1, present.length);
+  }
+
+  private boolean matches(RespKey copy, int from, int to) {
+    long[] found = read(copy, from, to);
+    return Arrays.equals(found, 0, found.length, present, from, to);
+  }
+
+  private static long[] read(RespKey list, int from, int to) {
+    ElementHashes hashes = new ElementHashes(to - from);
+    list.readRange(from, to, element -> hashes.add(hash(element)));
+    return hashes.toArray();
+  }
+
+  private static long hash(Element element) {
+    return ElementHashes.hash(KeyType.LIST, element, 0);
+  }
+}

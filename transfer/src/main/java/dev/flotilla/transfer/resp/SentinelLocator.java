@@ -1,0 +1,69 @@
+package dev.flotilla.transfer.resp;
+
+import dev.flotilla.redis.resp.Reply;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Asks all given Sentinels for their master. The highest configuration epoch wins, and a Sentinel
+ * without a quorum is ignored, because it may be cut off together with a master that was replaced.
+ *
+ * @param login the master's login and database, at any address
+ */
+public record SentinelLocator(
+    List<RedisAddress> sentinels, String name, RedisAddress login, RedisTls tls)
+    implements MasterLocator {
+  private record Vote(RedisAddress master, long epoch, boolean isFailingOver) {}
+
+  @Override
+  public RedisAddress locate() {
+    List<Vote> votes = new ArrayList<>();
+    List<String> failures = new ArrayList<>();
+    boolean mayRecover = false;
+    for (RedisAddress sentinel : sentinels) {
+      try (RedisLink link = new RedisEndpoint(sentinel, tls).connect(TIMEOUT)) {
+        votes.add(ask(link));
+      } catch (OutageException | RefusalException e) {
+        failures.add(String.valueOf(e.getMessage()));
+        mayRecover |= e instanceof OutageException;
+      }
+    }
+    if (votes.isEmpty()) {
+      String message =
+          "no Sentinel confirms the master " + name + ": " + String.join("; ", failures);
+      throw mayRecover ? new OutageException(message, null) : new RefusalException(message);
+    }
+    if (votes.stream().anyMatch(Vote::isFailingOver)) {
+      throw new OutageException("a failover of " + name + " is in progress", null);
+    }
+    return Collections.max(votes, Comparator.comparingLong(Vote::epoch)).master();
+  }
+
+  private Vote ask(RedisLink sentinel) {
+    Map<String, Reply> master = RedisReplies.fields(sentinel.call("SENTINEL", "MASTER", name));
+    if (RedisReplies.text(sentinel.ask("SENTINEL", "CKQUORUM", name)).startsWith("NOQUORUM")) {
+      throw new OutageException(sentinel + " has no quorum", null);
+    }
+    String host = text(master, "ip");
+    long port = number(master, "port");
+    if (host.isEmpty() || port < 1 || port > 65_535) {
+      throw new RefusalException(sentinel + " lists a master without an address");
+    }
+    return new Vote(
+        login.at(host, (int) port),
+        number(master, "config-epoch"),
+        text(master, "flags").contains("failover_in_progress"));
+  }
+
+  private static String text(Map<String, Reply> fields, String field) {
+    return RedisReplies.text(fields.getOrDefault(field, Reply.NULL));
+  }
+
+  private static long number(Map<String, Reply> fields, String field) {
+    String digits = text(fields, field);
+    return digits.matches("\\d{1,18}") ? Long.parseLong(digits) : 0;
+  }
+}
