@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The settings of a balancer.
  *
  * @param cluster one current member per group is enough; the balancer discovers the others
+ * @param seeds the gRPC addresses of all known nodes, for when the groups have left those members
  * @param self the name and the addresses that the balancer registers
  * @param http its credentials are also used for connections to nodes, and closed with the balancer
  * @param etcd the ports for etcd's clients, one for each namespace
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BalancerOptions(
     Layout cluster,
+    List<String> seeds,
     BalancerRecord self,
     HttpOptions http,
     List<EtcdOptions> etcd,

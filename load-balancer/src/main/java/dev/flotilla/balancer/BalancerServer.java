@@ -177,7 +177,7 @@ public final class BalancerServer implements AutoCloseable {
     // The first request then finds known leaders and open streams.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
-    List<String> seeds = cluster.memberAddresses();
+    List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);

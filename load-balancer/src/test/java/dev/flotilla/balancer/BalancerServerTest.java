@@ -323,6 +323,7 @@ final class BalancerServerTest {
                 "test",
                 Ring.table(List.of(new RingGroup(1, "g1", 1)), 1),
                 List.of(new GroupView(1, "g1", GroupKind.KV, members))),
+            members.stream().map(GroupView.Member::address).toList(),
             BalancerRecord.newBuilder().setName("test").build(),
             HttpOptions.of("127.0.0.1", port, Duration.ofSeconds(3)),
             List.of(),

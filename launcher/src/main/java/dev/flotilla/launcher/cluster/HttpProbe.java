@@ -21,9 +21,8 @@ public final class HttpProbe {
     return get(address, "/readyz").status == HttpURLConnection.HTTP_OK;
   }
 
-  /** Whether any HTTP server answers. */
-  public static boolean answers(String address) {
-    return get(address, "/livez").status != 0;
+  public static boolean isLiveBalancer(String address) {
+    return get(address, "/livez").body.contains("\"live\":true");
   }
 
   /** False for a balancer that is dead or cut off. One that is too old for this probe passes. */

@@ -45,7 +45,7 @@ final class BalancerFinder {
 
   static BalancerFinder of(ClusterOption cluster) {
     return new BalancerFinder(
-        () -> askNodes(cluster), HttpProbe::reachesCluster, HttpProbe::answers);
+        () -> askNodes(cluster), HttpProbe::reachesCluster, HttpProbe::isLiveBalancer);
   }
 
   /**

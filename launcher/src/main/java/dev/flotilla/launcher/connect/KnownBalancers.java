@@ -51,8 +51,16 @@ public final class KnownBalancers {
                 each.name(), isCurrent ? CompletableFuture.completedFuture(each) : probe(each)));
     for (NamedBalancer entry : FileBalancers.all(file)) {
       boolean isUnnamed = entry.name().isEmpty();
-      if (isUnnamed ? roster.all().isEmpty() : roster.find(entry.name()).isEmpty()) {
-        BalancerSummary expected = status(entry, BalancerSummary.DOWN);
+      BalancerSummary expected = status(entry, BalancerSummary.DOWN);
+      if (isUnnamed && !roster.all().isEmpty()) {
+        // The roster forgets an unnamed balancer that stays down. An address that answers may be a
+        // proxy's.
+        if (FileBalancers.setsHttp(file)
+            && roster.statuses().stream().noneMatch(each -> each.http().equals(expected.http()))
+            && !HttpProbe.isLiveBalancer(expected.http())) {
+          all.put(expected.name(), CompletableFuture.completedFuture(expected));
+        }
+      } else if (roster.find(entry.name()).isEmpty()) {
         CompletableFuture<BalancerSummary> probed = probe(expected);
         // Every file has a balancer at the default address, although a cluster may run without one.
         if (!isUnnamed || FileBalancers.setsHttp(file) || probed.join().runs()) {
@@ -66,7 +74,7 @@ public final class KnownBalancers {
   private static CompletableFuture<BalancerSummary> probe(BalancerSummary known) {
     return CompletableFuture.supplyAsync(
         () -> {
-          boolean answers = HttpProbe.answers(known.http());
+          boolean answers = HttpProbe.isLiveBalancer(known.http());
           return answers == known.runs()
               ? known
               : known.withState(answers ? BalancerSummary.UP : BalancerSummary.DOWN);

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.balancer.operator.LocalNodes.Action;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
+import dev.flotilla.control.balancers.BalancerRoster;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.NewGroup;
@@ -12,6 +13,7 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.HttpApi;
+import dev.flotilla.launcher.connect.KnownBalancers;
 import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -219,7 +221,9 @@ final class DemoTour {
 
   private void table() {
     terminal.line();
-    terminal.line(new ClusterTable(config, fetchView(), false).text(terminal, ""));
+    ClusterView view =
+        fetchView().withBalancers(KnownBalancers.merge(BalancerRoster.EMPTY, true, config));
+    terminal.line(new ClusterTable(config, view, false).text(terminal, ""));
   }
 
   private HttpApi.Response put(String key, String value) {

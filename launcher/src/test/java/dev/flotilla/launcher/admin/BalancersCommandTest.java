@@ -56,6 +56,7 @@ final class BalancersCommandTest {
               });
       try {
         useBalancers(base + 3);
+        startWithoutFounders(base + 4);
       } finally {
         node.shutdown(5_000);
       }
@@ -77,9 +78,31 @@ final class BalancersCommandTest {
       assertThat(run("status"))
           .contains("b2: this balancer is down", "but b2 needs attention")
           .doesNotContain("b1");
+
+      String unregistered = "127.0.0.1:" + (unlistedPort + 1);
+      String listed = Files.readString(file);
+      Files.writeString(file, listed + "balancer: {http: \"" + unregistered + "\"}");
+      assertThat(run("status")).contains(unregistered + " is down");
+      Files.writeString(file, listed);
     }
     soon(() ->
         assertThat(run("status")).contains("and no other serves HTTP, Redis or etcd clients"));
+  }
+
+  /**
+   * The file names a machine that is gone as the group's founder, as it does after a replacement.
+   */
+  private void startWithoutFounders(int deadPort) throws IOException {
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replace("nodes: [n1]", "nodes: [n2]")
+            .replace(
+                "}]\nbalancers",
+                "}, {name: n2, grpc: \"127.0.0.1:" + deadPort + "\"}]\nbalancers"));
+    try (BalancerInstance _ = start("b1")) {
+      soon(() -> assertThat(run("get greeting")).contains("hello"));
+    }
   }
 
   private BalancerInstance start(String name, String... sets) throws IOException {

@@ -213,7 +213,7 @@ class MembersCommandTest {
         .isEqualTo(ExitCode.DONE);
     assertThat(run.out())
         .contains(
-            "\"groupsWithoutLeader\":[],\"findings\":[],\"hotSlots\":[],\"locks\":[],\"quotas\":[],\"changes\":[]}");
+            "\"groupsWithoutLeader\":[],\"findings\":[],\"hotSlots\":[],\"locks\":[],\"quotas\":[],\"balancers\":[],\"changes\":[]}");
     assertThat(run.run("verify", config)).isEqualTo(ExitCode.DONE);
     assertThat(run.out()).contains("All replicas have the same state.");
     assertThat(run.run("verify", "-o", "json", config)).isEqualTo(ExitCode.DONE);

@@ -20,7 +20,8 @@ public final class FileBalancers {
   /** The unlisted balancer if there is one, and then the listed ones. */
   public static List<NamedBalancer> all(ClusterConfig config) {
     List<NamedBalancer> all = new ArrayList<>(config.balancers());
-    if (hasUnlisted(config)) {
+    // Beside a list, the default address could lead a command to another cluster on this machine.
+    if (config.balancers().isEmpty() || setsHttp(config)) {
       all.addFirst(config.balancer().addresses());
     }
     return all;

@@ -99,6 +99,7 @@ public final class BalancerInstance implements AutoCloseable {
     Integer eventLoops = config.balancer().eventLoops();
     return new BalancerOptions(
         FileLayout.of(config),
+        List.copyOf(config.grpcAddresses().values()),
         record(config.balancer()),
         http(config, config.balancer().listen(), credentials),
         etcd(config, credentials),

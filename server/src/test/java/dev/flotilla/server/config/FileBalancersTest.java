@@ -81,4 +81,11 @@ final class FileBalancersTest {
     assertThatThrownBy(() -> parse(FILE.replace(right, wrong), Overrides.none()))
         .hasMessageContaining(problem);
   }
+
+  @Test
+  void aLeftoverPortBesideTheListAddsNoBalancerAtTheDefaultAddress() {
+    ClusterConfig config =
+        parse(FILE.replace("event-loops: 3", "redis: \"db9:6379\""), Overrides.none());
+    assertThat(FileBalancers.all(config)).isEqualTo(config.balancers());
+  }
 }

@@ -56,6 +56,7 @@ final class GuardedCluster implements AutoCloseable {
   private BalancerOptions options() {
     return new BalancerOptions(
         FileLayout.of(cluster.config),
+        List.copyOf(cluster.config.grpcAddresses().values()),
         BalancerRecord.newBuilder().setName("test").build(),
         HttpOptions.of("127.0.0.1", 0, Duration.ZERO),
         List.of(),
