@@ -90,14 +90,23 @@ public final class Overrides {
 
   /**
    * The overrides that another process needs to find the cluster's nodes and be accepted by them,
-   * by path. They are known once a file has been read with these overrides.
+   * by path. A variable that a flag has replaced is listed under its own name, so that {@link
+   * #over} can ignore it too. The overrides are known once a file has been read with these
+   * overrides.
    */
   public Map<String, String> ofNodes() {
     Map<String, String> values = new TreeMap<>();
     for (String path : knownPaths) {
+      if (!OF_NODES.matcher(path).matches()) {
+        continue;
+      }
       Value value = at(path);
-      if (value != null && OF_NODES.matcher(path).matches()) {
+      if (value != null) {
         values.put(path, value.text());
+      }
+      String variable = environment.get(variable(path));
+      if (variable != null && (flags.containsKey(path) || isReplacedByWholeAddress(path))) {
+        values.put(variable(path), variable);
       }
     }
     return values;
@@ -105,12 +114,35 @@ public final class Overrides {
 
   /**
    * Adds the {@link #ofNodes} of a running cluster. Flags and variables win, also when they give an
-   * address whole and the cluster in parts.
+   * address whole and the cluster in parts. Variables that the cluster was started with are left
+   * out, because its flags may have replaced them.
    */
   public Overrides over(Map<String, String> running) {
+    Map<String, String> variables = new TreeMap<>(environment);
+    running.forEach(
+        (key, value) -> variables.remove(key.startsWith(PREFIX) ? key : variable(key), value));
+    Overrides own = new Overrides(flags, variables, Map.of());
     Map<String, String> rest = new TreeMap<>(running);
-    rest.keySet().removeIf(path -> sets(path.replaceFirst("\\.(listen|advertise)$", "")));
-    return new Overrides(flags, environment, rest);
+    rest.keySet().removeIf(path -> own.sets(wholeAddress(path)));
+    return new Overrides(flags, variables, rest);
+  }
+
+  private static String wholeAddress(String path) {
+    return path.replaceFirst("\\.(listen|advertise)$", "");
+  }
+
+  /**
+   * Whether a flag for a whole address replaces the variable for this part of it. A variable for
+   * {@code advertise} completes the flag instead if it stands alone, or if the flag is a wildcard.
+   */
+  private boolean isReplacedByWholeAddress(String path) {
+    String whole = wholeAddress(path);
+    String flag = flags.get(whole);
+    return flag != null
+        && (flag.isEmpty()
+            || path.endsWith(".listen")
+            || (environment.containsKey(variable(whole + ".listen"))
+                && HostPort.parse(flag).filter(HostPort::isWildcard).isEmpty()));
   }
 
   /** Whether a flag or a variable sets this key, perhaps to nothing. */
@@ -146,7 +178,7 @@ public final class Overrides {
     }
     String name = variable(path);
     String value = environment.get(name);
-    if (value != null) {
+    if (value != null && !isReplacedByWholeAddress(path)) {
       return new Value("environment variable " + name, value);
     }
     String running = ofCluster.get(path);

@@ -6,6 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What other commands take over from the overrides of a running cluster. */
 final class OverridesTest {
@@ -37,5 +39,46 @@ final class OverridesTest {
 
     assertThat(config.node(1).grpcAddress()).isEqualTo("127.0.0.1:9");
     assertThat(config.node(2).grpcAddress()).isEqualTo("127.0.0.1:2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"grpc, GRPC", "grpc, GRPC_LISTEN", "grpc.listen, GRPC", "grpc.advertise, GRPC"})
+  void aFlagOfTheRunningClusterWinsOverTheVariableInEveryCommand(String key, String variable) {
+    Map<String, String> shell = Map.of("FLOTILLA_NODES_N1_" + variable, "127.0.0.1:1");
+    Overrides up = Overrides.of(List.of("nodes.n1." + key + "=127.0.0.1:2"), shell);
+    ClusterConfig running = read(up);
+
+    assertThat(running.node(1).grpcAddress()).isEqualTo("127.0.0.1:2");
+    assertThat(read(Overrides.of(List.of(), shell).over(up.ofNodes()))).isEqualTo(running);
+  }
+
+  @Test
+  void aVariableThatTheRunningClusterHasNotSeenStillWins() {
+    Overrides own = Overrides.of(List.of(), Map.of("FLOTILLA_NODES_N1_GRPC", "127.0.0.1:3"));
+
+    assertThat(read(own.over(Map.of("nodes.n1.grpc", "127.0.0.1:2"))).node(1).grpcAddress())
+        .isEqualTo("127.0.0.1:3");
+  }
+
+  @Test
+  void aFlagForAWholeAddressWinsOverVariablesForItsParts() {
+    Map<String, String> parts =
+        Map.of(
+            "FLOTILLA_BALANCER_REDIS_LISTEN",
+            "0.0.0.0:1",
+            "FLOTILLA_BALANCER_REDIS_ADVERTISE",
+            "db:1");
+
+    assertThat(redis("", parts)).isEqualTo("closed");
+    assertThat(redis("other:2", parts)).isEqualTo("other:2 as other:2");
+    assertThat(redis("0.0.0.0:2", parts)).isEqualTo("0.0.0.0:2 as db:1");
+    assertThat(redis("other:2", Map.of("FLOTILLA_BALANCER_REDIS_ADVERTISE", "db:1")))
+        .isEqualTo("other:2 as db:1");
+  }
+
+  private static String redis(String flag, Map<String, String> variables) {
+    ClusterConfig.Endpoint port =
+        read(Overrides.of(List.of("balancer.redis=" + flag), variables)).balancer().redis();
+    return port == null ? "closed" : port.listen() + " as " + port.advertise();
   }
 }
