@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +113,8 @@ public final class CertCommand implements Runnable {
               names = "--address",
               paramLabel = "HOST",
               split = ",",
-              description = "Additional host names or IP addresses, comma-separated.")
+              description =
+                  "Additional host names or IP addresses, comma-separated. A certificate that lacks one is reissued.")
           @Nullable List<String> addresses,
       @Mixin ClusterOptions options)
       throws IOException {
@@ -126,13 +128,12 @@ public final class CertCommand implements Runnable {
       }
     }
     Instant now = Instant.now();
+    List<String> extra = addresses == null ? List.of() : addresses;
+    List<CertificateNames> wanted = wanted(target.config, holders);
     List<String> made =
-        target.certificates.createMissing(
-            target.config,
-            wanted(target.config, holders),
-            addresses == null ? List.of() : addresses,
-            days.lifetime(),
-            now);
+        new ArrayList<>(
+            target.certificates.createMissing(target.config, wanted, extra, days.lifetime(), now));
+    made.addAll(addAddresses(target.certificates, wanted, extra, days.lifetime(), now));
     options.print(
         terminal,
         Json.object("directory", target.certificates.path().toString(), "made", made),
@@ -144,6 +145,37 @@ public final class CertCommand implements Runnable {
       terminal.line("  tls: " + Tls.DIRECTORY);
     }
     return ExitCode.DONE;
+  }
+
+  /**
+   * Reissues the certificates that lack an address of {@code --address}, unless they are revoked,
+   * and returns their names. Any other missing address causes a warning.
+   */
+  private List<String> addAddresses(
+      CertificateFolder folder,
+      List<CertificateNames> holders,
+      List<String> extra,
+      Duration lifetime,
+      Instant now)
+      throws IOException {
+    List<String> reissued = new ArrayList<>();
+    for (CertificateNames holder : holders) {
+      X509Certificate certificate = folder.certificate(holder.file());
+      Set<String> present = addresses(certificate);
+      Set<String> all = new LinkedHashSet<>(present);
+      all.addAll(holder.addresses());
+      all.addAll(extra);
+      List<String> missing = CertificateFolder.missingAddresses(all, present);
+      if (!Collections.disjoint(missing, extra) && !folder.isRevoked(certificate)) {
+        folder.issue(holder.file(), holder.identity(), all, lifetime, now);
+        reissued.add(holder.file());
+      } else if (!missing.isEmpty()) {
+        terminal.problem(
+            "warning: %s.crt exists, but does not cover %s; see: flotilla cert renew --help"
+                .formatted(holder.file(), String.join(", ", missing)));
+      }
+    }
+    return reissued;
   }
 
   private static List<CertificateNames> wanted(

@@ -142,7 +142,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   }
 
   /** Normalises IP addresses, so that different spellings do not produce duplicates. */
-  private static String canonical(String address) {
+  static String canonical(String address) {
     return isIp(address) ? InetAddress.ofLiteral(address).getHostAddress() : address;
   }
 

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
@@ -64,7 +65,7 @@ public final class CertificateFolder {
     return Files.exists(folder.resolve(name + CERTIFICATE));
   }
 
-  private X509Certificate certificate(String name) throws IOException {
+  public X509Certificate certificate(String name) throws IOException {
     return Pem.certificates(folder.resolve(name + CERTIFICATE)).getFirst();
   }
 
@@ -174,6 +175,16 @@ public final class CertificateFolder {
       }
     }
     return found;
+  }
+
+  /** The wanted host names and IP addresses that are not among a certificate's, in any spelling. */
+  public static List<String> missingAddresses(
+      Collection<String> wanted, Collection<String> present) {
+    Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    present.forEach(address -> known.add(CertificateAuthority.canonical(address)));
+    return wanted.stream()
+        .filter(address -> !known.contains(CertificateAuthority.canonical(address)))
+        .toList();
   }
 
   private List<X509Certificate> replaced() throws IOException {

@@ -161,4 +161,28 @@ class CertCommandTest {
     assertThat(certificates.authorities()).hasSize(1);
     certificate("n1").verify(certificates.authorities().getFirst().getPublicKey());
   }
+
+  @Test
+  void anAddressIsAddedToAnExistingCertificateUnlessThatIsRevoked() throws Exception {
+    run(ExitCode.DONE, "create", "n1", "--address=first.example");
+    run(ExitCode.DONE, "create", "n1", "--address=second.example,fd00::1");
+
+    assertThat(names("n1")).contains("first.example", "second.example", "10.0.0.1");
+    assertThat(run(ExitCode.DONE, "create", "n1", "--address=fd00::1").out())
+        .contains("All of them exist");
+
+    run(ExitCode.DONE, "revoke", "n1");
+    assertThat(run(ExitCode.DONE, "create", "n1", "--address=third.example").err())
+        .contains("does not cover third.example");
+    assertThat(certificates.isRevoked(certificate("n1"))).isTrue();
+  }
+
+  @Test
+  void aHostNameThatTheExistingCertificateLacksIsNamed() throws Exception {
+    assertThat(run(ExitCode.DONE, "create").err()).isEmpty();
+    Files.writeString(temp.resolve("shop.yaml"), CLUSTER.replace("db.example", "new.example"));
+
+    assertThat(run(ExitCode.DONE, "create").err())
+        .contains("balancer.crt exists, but does not cover new.example;");
+  }
 }
