@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** Makes a span of each operation whose caller has sampled it, with OpenTelemetry's SDK. */
+/** Makes a span of each sampled operation, with OpenTelemetry's SDK. */
 final class OtlpSpans implements OperationListener {
   /** A receiver that hangs must not keep a balancer from stopping. */
   private static final long LAST_SPANS_MILLIS = 500;
@@ -34,12 +34,16 @@ final class OtlpSpans implements OperationListener {
 
   private final OpenTelemetrySdk sdk;
   private final Tracer tracer;
+  private final boolean hasSampler;
   private final IntFunction<String> groupNames;
 
   /**
+   * @param hasSampler whether the operator has chosen a sampler. Otherwise only callers sample,
+   *     because the SDK's default would trace every operation
    * @throws RuntimeException when a setting is wrong
    */
-  OtlpSpans(String version, IntFunction<String> groupNames) {
+  OtlpSpans(String version, IntFunction<String> groupNames, boolean hasSampler) {
+    this.hasSampler = hasSampler;
     this.groupNames = groupNames;
     this.sdk =
         AutoConfiguredOpenTelemetrySdk.builder()
@@ -71,11 +75,12 @@ final class OtlpSpans implements OperationListener {
 
   @Override
   public void ended(OperationRecord operation) {
-    if (!(operation.context() instanceof TraceParent sent)) {
+    TraceParent sent = operation.context() instanceof TraceParent headers ? headers : null;
+    if (sent == null && !hasSampler) {
       return;
     }
     Context parent = W3CTraceContextPropagator.getInstance().extract(Context.root(), sent, HEADERS);
-    if (!Span.fromContext(parent).getSpanContext().isSampled()) {
+    if (!hasSampler && !Span.fromContext(parent).getSpanContext().isSampled()) {
       return;
     }
     Instant end = Instant.now().minusNanos(System.nanoTime() - operation.endNanos());

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -308,5 +309,21 @@ final class TracesTest {
     start(Map.of(ENDPOINT, "no url"));
 
     assertThat(put(sampled(1))).isEqualTo(201);
+  }
+
+  @Test
+  void aChosenSamplerAlsoDecidesOnRequestsThatNoCallerHasSampled() throws IOException {
+    start(Map.of(ENDPOINT, receiver.httpUrl(), "otel.traces.sampler", "always_on"));
+
+    put("00-" + trace(1) + "-" + CALLER + "-00");
+    http.send("DELETE", "/v1/kv/" + SECRET);
+
+    assertThat(hex(receiver.await(trace(1), 1).getFirst().getParentSpanId())).isEqualTo(CALLER);
+    Awaitility.await("a root span")
+        .atMost(GuardedCluster.TIMEOUT)
+        .until(() ->
+            receiver.spans().stream()
+                .anyMatch(
+                    span -> span.getName().equals("delete") && span.getParentSpanId().isEmpty()));
   }
 }
