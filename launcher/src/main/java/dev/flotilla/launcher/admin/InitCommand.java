@@ -2,6 +2,7 @@ package dev.flotilla.launcher.admin;
 
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.upgrade.UpgradeReport;
+import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.NewCluster;
@@ -67,6 +68,7 @@ public final class InitCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     ClusterConfig config = options.cluster().config();
+    SettingWarnings.ofFile(config).forEach(terminal::problem);
     try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
       NewCluster nodes =
           new NewCluster(config, cluster, terminal, timeout, options.cluster().argument());

@@ -6,6 +6,7 @@ import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.MemoryOption;
@@ -83,6 +84,7 @@ public final class BalancerCommand implements Callable<Integer> {
     FileBalancers.Selection self = select(clusterOption.overRunningCluster(set.overrides()));
     Overrides overrides = self.overrides();
     ClusterConfig cluster = self.config();
+    SettingWarnings.ofBalancer(cluster).forEach(terminal::problem);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireProtected(cluster, Map.of("balancer http", listen));
     Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::problem);
@@ -107,6 +109,7 @@ public final class BalancerCommand implements Callable<Integer> {
         ServerStart.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);
     Optional<Inbox> launcher = ServerStart.attach(cluster, signals, supervised);
+    ServerStart.warnOfTraceSettings(terminal);
     try (BalancerInstance _ = BalancerInstance.start(cluster, operator(), null)) {
       launcher.ifPresent(inbox -> inbox.announce(log));
       terminal.line(

@@ -7,6 +7,7 @@ import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
+import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -30,6 +31,7 @@ import dev.flotilla.text.DidYouMean;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -152,7 +154,37 @@ public final class NodeCommand implements Callable<Integer> {
     String self = name();
     Overrides overrides = clusterOption.overRunningCluster(own);
     ClusterConfig cluster = cluster(self, overrides);
-    return run(cluster, self(cluster, self), overrides);
+    ClusterConfig.Node found = self(cluster, self);
+    SettingWarnings.of(cluster, List.of(found)).forEach(terminal::problem);
+    warnOfIgnoredAddresses(found);
+    return run(cluster, found, overrides);
+  }
+
+  /**
+   * The address flags describe a new node. A node that the cluster file names keeps its addresses.
+   */
+  private void warnOfIgnoredAddresses(ClusterConfig.Node self) {
+    if (address("--grpc", grpc)
+        .filter(given -> !given.equals(self.grpc().advertise()))
+        .isPresent()) {
+      warnOfIgnored("grpc", self, "grpc");
+    }
+    if (address("--http", http)
+        .filter(given -> !given.equals(self.http().advertise()))
+        .isPresent()) {
+      warnOfIgnored("http", self, "http");
+    }
+    if (listen != null && !listen.isEmpty() && !listen.equals(self.grpc().listen().host())) {
+      warnOfIgnored("listen", self, "grpc.listen");
+    }
+  }
+
+  private void warnOfIgnored(String flag, ClusterConfig.Node self, String key) {
+    terminal.problem(
+        SettingWarnings.noEffect(
+            "--%s (FLOTILLA_NODE_%s)".formatted(flag, flag.toUpperCase(Locale.ROOT)),
+            "the cluster file names %1$s; change nodes.%1$s.%2$s instead"
+                .formatted(self.name(), key)));
   }
 
   private String name() {

@@ -1,6 +1,8 @@
 package dev.flotilla.launcher.local;
 
+import dev.flotilla.balancer.trace.BalancerTraces;
 import dev.flotilla.launcher.cluster.Inbox;
+import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
@@ -38,6 +40,11 @@ final class ServerStart {
       boolean supervised)
       throws IOException {
     String level = System.getenv("FLOTILLA_LOG_LEVEL");
+    if (level != null && !level.strip().matches("(?i)(OFF|ERROR|WARN|INFO|DEBUG|TRACE|ALL)?")) {
+      terminal.problem(
+          SettingWarnings.noEffect(
+              "FLOTILLA_LOG_LEVEL", level + " is not ERROR, WARN, INFO, DEBUG or TRACE"));
+    }
     LogFiles.start(
         cluster.logDirectory(),
         log,
@@ -76,5 +83,11 @@ final class ServerStart {
   static Optional<Inbox> attach(ClusterConfig cluster, StopSignals signals, boolean supervised)
       throws IOException {
     return supervised ? Optional.empty() : Inbox.attach(cluster.directory(), signals);
+  }
+
+  static void warnOfTraceSettings(Terminal terminal) {
+    BalancerTraces.ignoredVariables()
+        .forEach(
+            (variable, reason) -> terminal.problem(SettingWarnings.noEffect(variable, reason)));
   }
 }

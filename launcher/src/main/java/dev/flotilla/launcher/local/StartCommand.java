@@ -19,6 +19,7 @@ import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.server.node.PrivateDirectory;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -198,6 +199,7 @@ public final class StartCommand implements Callable<Integer> {
     long startMillis = System.currentTimeMillis();
     Process process = dependencies.starter().start(command, log);
     ProcessFile file = await(process, startMillis, directory.path(), log);
+    repeatWarnings(log);
     if (file.certificates() != null) {
       RootToken.await(
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
@@ -206,6 +208,17 @@ public final class StartCommand implements Callable<Integer> {
       terminal.problem(UpCommand.INSECURE); // the warning of up goes into a file
     }
     return file;
+  }
+
+  /** Shows the warnings of {@code up}, whose output goes into a file. */
+  private void repeatWarnings(Path log) throws IOException {
+    if (Files.exists(log)) {
+      new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("warning: ") && !line.equals(UpCommand.INSECURE))
+          .distinct()
+          .forEach(terminal::problem);
+    }
   }
 
   private ProcessFile await(Process process, long startMillis, Path directory, Path log)

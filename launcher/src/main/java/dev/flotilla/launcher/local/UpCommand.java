@@ -12,6 +12,7 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.cluster.Rehearsal;
+import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.cluster.Supervisor;
 import dev.flotilla.launcher.connect.ClusterConnection;
@@ -141,6 +142,7 @@ public final class UpCommand implements Callable<Integer> {
     if (config.isInsecure()) {
       terminal.problem(INSECURE);
     }
+    warnOfIgnoredSettings(current);
     if (backup == null) {
       warnOfLostData(current);
     }
@@ -213,6 +215,22 @@ public final class UpCommand implements Callable<Integer> {
                     without.size() == hosts.size()
                         ? "its data is gone. Restore it, or start empty with --set bootstrap=true."
                         : "the other members will send it."));
+      }
+    }
+  }
+
+  private void warnOfIgnoredSettings(ClusterConfig config) {
+    SettingWarnings.of(config, config.nodes()).forEach(terminal::problem);
+    ServerStart.warnOfTraceSettings(terminal);
+    for (String variable :
+        List.of(
+            "FLOTILLA_NODE_ZONE",
+            "FLOTILLA_NODE_GRPC",
+            "FLOTILLA_NODE_HTTP",
+            "FLOTILLA_NODE_LISTEN")) {
+      if (!options.processes && !System.getenv().getOrDefault(variable, "").isEmpty()) {
+        terminal.problem(
+            SettingWarnings.noEffect(variable, "the whole cluster runs in one process"));
       }
     }
   }

@@ -19,6 +19,7 @@ import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
 import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.NewCluster;
@@ -188,6 +189,9 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void run(ClusterConfig config) throws IOException, InterruptedException {
 
+    if (pendingFile == null) { // otherwise flotilla up has warned already
+      SettingWarnings.ofFile(config).forEach(terminal::problem);
+    }
     String place;
     try (WorkFolder work = new WorkFolder(workDirectory);
         RestoreSource source = restore.open(targets, new ScratchFiles(work.path()), terminal)) {

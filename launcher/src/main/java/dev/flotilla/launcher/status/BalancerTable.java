@@ -1,10 +1,12 @@
 package dev.flotilla.launcher.status;
 
 import dev.flotilla.control.balancers.BalancerSummary;
+import dev.flotilla.launcher.cluster.SentinelWarnings;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Balancers as text. */
 public final class BalancerTable {
@@ -23,19 +25,26 @@ public final class BalancerTable {
           orDash(each.redisSentinel()),
           String.join(" ", each.masters()));
     }
-    return balancers.isEmpty() ? summary(balancers) : table.text(terminal);
+    return balancers.isEmpty() ? summary(balancers) : withWarnings(table.text(terminal), balancers);
+  }
+
+  private static String withWarnings(String text, List<BalancerSummary> balancers) {
+    return Stream.concat(Stream.of(text), SentinelWarnings.ofRunning(balancers).stream())
+        .collect(Collectors.joining(System.lineSeparator()));
   }
 
   private static String orDash(String cell) {
     return cell.isEmpty() ? "-" : cell;
   }
 
-  /** One line for the status. */
+  /** One line for the status, and one for each warning. */
   public static String summary(List<BalancerSummary> balancers) {
     return balancers.isEmpty()
         ? "No running balancer is known. HTTP, Redis and etcd clients need one."
-        : balancers.stream()
-            .map(each -> each.name() + " is " + each.state())
-            .collect(Collectors.joining(", ", "Balancers: ", "."));
+        : withWarnings(
+            balancers.stream()
+                .map(each -> each.name() + " is " + each.state())
+                .collect(Collectors.joining(", ", "Balancers: ", ".")),
+            balancers);
   }
 }

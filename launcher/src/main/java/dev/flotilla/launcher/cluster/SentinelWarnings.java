@@ -1,0 +1,110 @@
+package dev.flotilla.launcher.cluster;
+
+import dev.flotilla.control.balancers.BalancerSummary;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterConfig.NamedBalancer;
+import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Finds advertised addresses that Sentinel clients cannot fail over to. They are not errors or
+ * findings, because a proxy or a container's published port can make such an address right.
+ */
+public final class SentinelWarnings {
+  /** Names are not resolved, because Debian maps a machine's own name to 127.0.1.1. */
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(?i)localhost|127(\\.\\d+){3}|[0:]+:0*1");
+
+  /** The pods behind a Kubernetes Service share its addresses on purpose. */
+  private static final Pattern SERVICE = Pattern.compile("[^.]+\\.[^.]+\\.svc[.:].*");
+
+  private record Advertised(String balancer, HostPort address) {}
+
+  private SentinelWarnings() {}
+
+  /**
+   * Checks balancers before they start. The file's parser already refuses an address that is listed
+   * twice.
+   */
+  static List<String> ofFile(ClusterConfig config, List<NamedBalancer> balancers) {
+    List<Advertised> advertised = new ArrayList<>();
+    for (NamedBalancer each : balancers) {
+      advertised.addAll(
+          advertised(
+              each.name(),
+              FileBalancers.advertised(each.redis()),
+              FileBalancers.advertised(each.redisSentinel())));
+    }
+    return loopback(
+        advertised,
+        Stream.concat(
+            config.nodes().stream().map(node -> node.grpc().advertise()),
+            FileBalancers.all(config).stream().map(each -> each.http().advertise())));
+  }
+
+  /** Checks the running balancers, including those that no cluster file lists. */
+  public static List<String> ofRunning(List<BalancerSummary> balancers) {
+    List<Advertised> advertised =
+        balancers.stream()
+            .filter(each -> each.runs() && !SERVICE.matcher(each.http()).matches())
+            .flatMap(each -> advertised(each.name(), each.redis(), each.redisSentinel()).stream())
+            .toList();
+    List<String> warnings = new ArrayList<>(shared(advertised));
+    warnings.addAll(
+        loopback(
+            advertised, balancers.stream().flatMap(each -> HostPort.parse(each.http()).stream())));
+    return warnings;
+  }
+
+  /** A balancer without a Sentinel port tells clients no address. */
+  private static List<Advertised> advertised(String balancer, String redis, String sentinel) {
+    return sentinel.isEmpty()
+        ? List.of()
+        : Stream.of(redis, sentinel)
+            .flatMap(text -> HostPort.parse(text).stream())
+            .map(address -> new Advertised(balancer, address))
+            .toList();
+  }
+
+  private static List<String> shared(List<Advertised> advertised) {
+    Map<String, List<String>> owners = new TreeMap<>();
+    for (Advertised each : advertised) {
+      owners
+          .computeIfAbsent(each.address().toString(), _ -> new ArrayList<>())
+          .add(each.balancer());
+    }
+    return owners.entrySet().stream()
+        .filter(entry -> entry.getValue().size() > 1)
+        .map(entry ->
+            "warning: the balancers %s advertise the same address, %s, so Sentinel clients cannot fail over between them; give each its own, unless that is a proxy's"
+                .formatted(String.join(", ", entry.getValue()), entry.getKey()))
+        .toList();
+  }
+
+  private static List<String> loopback(List<Advertised> advertised, Stream<HostPort> members) {
+    boolean spansMachines =
+        members.filter(address -> !isLoopback(address)).map(HostPort::host).distinct().count() > 1;
+    String addresses =
+        advertised.stream()
+            .filter(each -> isLoopback(each.address()))
+            .map(each ->
+                each.address() + (each.balancer().isEmpty() ? "" : " (" + each.balancer() + ")"))
+            .collect(Collectors.joining(", "));
+    return spansMachines && !addresses.isEmpty()
+        ? List.of(
+            "warning: Sentinel clients on other machines cannot reach %s; advertise other addresses for redis and redis-sentinel"
+                .formatted(addresses))
+        : List.of();
+  }
+
+  private static boolean isLoopback(HostPort address) {
+    return LOOPBACK.matcher(address.host()).matches();
+  }
+}

@@ -1,0 +1,121 @@
+package dev.flotilla.launcher.cluster;
+
+import dev.flotilla.control.planner.PlacementSettings;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.Tuning;
+import dev.flotilla.server.layout.LayoutFile;
+import dev.flotilla.text.Sizes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Finds settings that are valid but have no effect. They cause warnings and not errors, because
+ * earlier releases started with them.
+ */
+public final class SettingWarnings {
+  private SettingWarnings() {}
+
+  /** The warnings of a command that founds the cluster. */
+  public static List<String> ofFile(ClusterConfig config) {
+    List<String> warnings = new ArrayList<>(of(config, List.of()));
+    warnings.addAll(SentinelWarnings.ofFile(config, FileBalancers.all(config)));
+    return warnings;
+  }
+
+  /** The warnings of the balancer that the section {@code balancer} describes. */
+  public static List<String> ofBalancer(ClusterConfig config) {
+    List<String> warnings = new ArrayList<>(security(config.security()));
+    warnings.addAll(SentinelWarnings.ofFile(config, List.of(config.balancer().addresses())));
+    return warnings;
+  }
+
+  /**
+   * @param local the nodes that the caller starts, whose folders hold what the cluster has recorded
+   */
+  public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> local) {
+    Optional<ClusterState> recorded =
+        local.stream()
+            .flatMap(node -> LayoutFile.read(node.directory()).stream())
+            .max(Comparator.comparingLong(ClusterState::revision))
+            .filter(state -> state.placement().getHasFileSettings());
+    List<String> warnings = new ArrayList<>(security(config.security()));
+    PlacementSettings wanted = config.tuning().firstPlacement();
+    if (recorded.isPresent()) {
+      PlacementSettings current = PlacementSettings.of(recorded.get().placement());
+      warnings.addAll(placement(wanted, current));
+      warnings.addAll(limits(config.tuning().limits(), recorded.get()));
+      warnings.addAll(zones(local, current.sites()));
+    } else {
+      // A node on another machine may get its zone from --zone.
+      warnings.addAll(
+          zones(
+              config.nodes().stream()
+                  .filter(node -> !node.zone().isEmpty() || local.contains(node))
+                  .toList(),
+              wanted.sites()));
+    }
+    return warnings;
+  }
+
+  public static String noEffect(String setting, String reason) {
+    return "warning: " + setting + " has no effect, because " + reason;
+  }
+
+  private static List<String> security(ClusterConfig.Security security) {
+    List<String> warnings = new ArrayList<>();
+    if (security.tls() != null && security.insecure()) {
+      warnings.add(noEffect("insecure", "the cluster uses TLS"));
+    }
+    if (security.tls() != null && security.admin() == ClusterConfig.Admin.ANY) {
+      warnings.add(
+          noEffect("admin: any", "with TLS a caller's certificate decides what it may do"));
+    }
+    return warnings;
+  }
+
+  private static List<String> zones(List<ClusterConfig.Node> nodes, List<String> sites) {
+    return nodes.stream()
+        .filter(node -> !sites.isEmpty() && !sites.contains(node.zone()))
+        .map(node ->
+            "warning: %s has %s, but the sites are %s, so the planner gives it no replica"
+                .formatted(
+                    node.name(),
+                    node.zone().isEmpty() ? "no zone" : "the zone " + node.zone(),
+                    String.join(", ", sites)))
+        .toList();
+  }
+
+  private static List<String> placement(PlacementSettings wanted, PlacementSettings current) {
+    Map<String, String> inForce = current.all();
+    return wanted.over(current).all().entrySet().stream()
+        .filter(setting -> !setting.getValue().equals(inForce.get(setting.getKey())))
+        .map(setting ->
+            noEffect(
+                "placement." + setting.getKey(),
+                "the cluster has recorded another value; to apply it, run: flotilla placement set %s=%s"
+                    .formatted(setting.getKey(), setting.getValue())))
+        .toList();
+  }
+
+  private static List<String> limits(Tuning.Limits wanted, ClusterState state) {
+    List<String> warnings = new ArrayList<>();
+    int keyBytes = state.settings().getMaxKeyBytes();
+    if (keyBytes > 0 && wanted.keyBytes() > keyBytes) {
+      warnings.add(
+          noEffect("limits.key-bytes", "the cluster was founded with " + Sizes.format(keyBytes)));
+    }
+    if (wanted.valueBytes() != null && wanted.maxValueBytes() > state.valueLimit()) {
+      warnings.add(
+          noEffect(
+              "limits.value-bytes",
+              "the cluster's limit is %s; see: flotilla limits raise --help"
+                  .formatted(Sizes.format(state.valueLimit()))));
+    }
+    return warnings;
+  }
+}
