@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * question, and all nodes are asked only when the one that answered last is silent. Thread-safe.
  */
 public final class NodeReach {
-  // Together they are shorter than the timeouts of health checks, which are 2 s or more.
+  // One silent node must not use up the second that the HAProxy recipe gives a probe.
   private static final long ONE_NODE_MILLIS = 300;
   private static final long ALL_NODES_MILLIS = 1_500;
 

@@ -3,14 +3,17 @@ package dev.flotilla.system.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.flotilla.text.Durations;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class HaProxyRecipeIT {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final int CLOSED = -1;
+  private static final int NO_ANSWER = 0;
 
   @TempDir private Path directory;
 
@@ -46,6 +50,46 @@ final class HaProxyRecipeIT {
       cutOff.reach = 200;
       connectTo(proxy, 'c').close();
     }
+  }
+
+  @Test
+  void aSilentBalancerLosesItsClients() throws IOException {
+    try (StandIn silent = new StandIn('s', 200);
+        StandIn other = new StandIn('o', 200);
+        HaProxy proxy =
+            new HaProxy(
+                directory,
+                List.of(silent.redis.getLocalPort(), other.redis.getLocalPort()),
+                List.of(silent.probe(), other.probe()));
+        Socket client = connectTo(proxy, 's')) {
+      silent.reach = NO_ANSWER;
+
+      assertThat(client.getInputStream().read()).isEqualTo(CLOSED);
+      try (Socket next = connect(proxy)) {
+        assertThat(ask(next)).isEqualTo('o');
+      }
+    }
+  }
+
+  @Test
+  void theProbesGiveUpAfterThreeToFourSecondsAsTheManualSays() throws IOException {
+    int probes = Integer.parseInt(setting("fall"));
+    long failing = probes * millis("timeout check") + (probes - 1) * millis("fastinter");
+
+    assertThat(failing).isGreaterThan(3_000).isLessThan(4_000 - millis("inter"));
+  }
+
+  private static long millis(String name) throws IOException {
+    return Durations.parse(setting(name)).toMillis();
+  }
+
+  private static String setting(String name) throws IOException {
+    return Pattern.compile(" " + name + " (\\d\\w*)")
+        .matcher(Files.readString(Path.of("../deploy/haproxy/haproxy.cfg")))
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group(1);
   }
 
   private static Socket connect(HaProxy proxy) throws IOException {
@@ -85,8 +129,12 @@ final class HaProxyRecipeIT {
       http.createContext(
           "/",
           exchange -> {
+            int status = this.reach;
+            if (status == NO_ANSWER) {
+              return;
+            }
             boolean isReach = exchange.getRequestURI().getPath().equals("/reachz");
-            exchange.sendResponseHeaders(isReach ? this.reach : 200, -1);
+            exchange.sendResponseHeaders(isReach ? status : 200, -1);
             exchange.close();
             probes.incrementAndGet();
           });
