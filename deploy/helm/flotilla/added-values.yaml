@@ -5,7 +5,9 @@ retiredGroups: []
 tls: {certManager: false, secret: "", insecure: false}
 node:
   zoneFromLabel: false
+  zoneSpread: auto
 balancer:
+  zoneRouting: auto
   env: []
   hostNames: []
   proxies: []
@@ -17,6 +19,7 @@ balancer:
     enabled: false
     service: {type: ClusterIP, port: 6379, annotations: {}}
     stale: {enabled: false, port: 6380}
+    sentinel: {enabled: false, port: 26379, masters: [mymaster], anonymous: false, host: ""}
 backup:
   enabled: false
   target: ""

@@ -76,11 +76,14 @@ node:
   updateStrategy: OnDelete
   # Members of a group on one machine: required = never, preferred = avoid.
   antiAffinity: required
-  # Spreads the members of a group over these topology keys. Empty: no spreading.
+  # Spreads the members of a group, and the balancers, over the values of this label. Empty: no spreading.
   topologyKey: topology.kubernetes.io/zone
-  # The nodes of the founding groups take their zone from their pod's label of that key, and must spread over the zones.
+  # The nodes of the founding groups take their zone from their pod's label of that key.
   # Kubernetes copies topology.kubernetes.io/zone and …/region from the machine to the pod, from 1.35 on.
   zoneFromLabel: false
+  # Whether the pods of a founding group must spread evenly over the zones: required, preferred or auto. With required, a pod
+  # stays Pending if its volume is in the wrong zone. So auto requires it only in a cluster that was installed with zoneFromLabel.
+  zoneSpread: auto
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""
@@ -96,7 +99,11 @@ persistence:
   annotations: {}
 
 balancer:
+  # With several sites, run at least one for each.
   replicas: 2
+  # Whether the Services prefer the balancers of the client's zone: true, false, or auto, which follows node.zoneFromLabel.
+  # It needs Kubernetes 1.31.
+  zoneRouting: auto
   logLevel: INFO
   javaOptions: ""
   # More variables, such as OTEL_EXPORTER_OTLP_ENDPOINT, as in a container's `env`.
@@ -133,6 +140,15 @@ balancer:
     stale:
       enabled: false
       port: 6380
+    # A port of that Service for applications that are set up for Sentinel. It names the Service as the master.
+    sentinel:
+      enabled: false
+      port: 26379
+      masters: [mymaster]
+      # Allows discovery without a token, which reveals only addresses.
+      anonymous: false
+      # The DNS name under which clients outside Kubernetes reach the Service. It goes into the balancers' certificate.
+      host: ""
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""

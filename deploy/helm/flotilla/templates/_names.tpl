@@ -122,7 +122,28 @@ secret
 {{- $inNamespace := printf "%s.%s" $redis .Release.Namespace -}}
 {{- $names = concat $names (list $redis $inNamespace (printf "%s.svc" $inNamespace) (printf "%s.svc.%s" $inNamespace .Values.clusterDomain)) -}}
 {{- end -}}
+{{- if and .Values.balancer.redis.sentinel.enabled .Values.balancer.redis.sentinel.host -}}
+{{- $names = append $names .Values.balancer.redis.sentinel.host -}}
+{{- end -}}
 {{- concat $names .Values.balancer.hostNames | toJson -}}
+{{- end -}}
+
+{{/* The host that Sentinel's clients are told. It is the Service's, because no certificate covers a pod's changing address. */}}
+{{- define "flotilla.sentinelHost" -}}
+{{- .Values.balancer.redis.sentinel.host | default (printf "%s-redis.%s.svc.%s" (include "flotilla.fullname" .) .Release.Namespace .Values.clusterDomain) -}}
+{{- end -}}
+
+{{/* Not empty when this entry of balancer.env names the receiver of traces. */}}
+{{- define "flotilla.isTraceEndpoint" -}}
+{{- if or .value .valueFrom }}{{ regexFind "^OTEL_EXPORTER_OTLP_(TRACES_)?ENDPOINT$" (toString .name) }}{{ end -}}
+{{- end -}}
+
+{{/* The port of the receiver of traces, if this entry of balancer.env shows it. urlParse would refuse a host such as $(HOST_IP). */}}
+{{- define "flotilla.tracePort" -}}
+{{- $origin := regexFind "^https?://[^/]+" (toString .value) -}}
+{{- if and (include "flotilla.isTraceEndpoint" .) $origin (not (hasSuffix ")" $origin)) -}}
+{{- regexFind ":[0-9]+$" $origin | trimPrefix ":" | default (ternary 443 80 (hasPrefix "https" $origin)) -}}
+{{- end -}}
 {{- end -}}
 
 {{/* Compares the shape of the installed release with the values. Takes root and installed. */}}

@@ -1,5 +1,6 @@
 {{- include "flotilla.completeValues" . -}}
 {{- $fullname := include "flotilla.fullname" . }}
+{{- $sentinel := .Values.balancer.redis.sentinel }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -24,7 +25,7 @@ spec:
         app.kubernetes.io/component: balancer
       annotations:
         flotilla.dev/settings: {{ include "flotilla.settingsChecksum" . }}
-        flotilla.dev/balancer-settings: {{ pick .Values.balancer "hostNames" "proxies" "jwt" "audit" "auditRequired" | toYaml | sha256sum }}
+        flotilla.dev/balancer-settings: {{ pick .Values.balancer "hostNames" "proxies" "jwt" "audit" "auditRequired" "eventLoops" | toYaml | sha256sum }}
         {{- with .Values.balancer.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -52,6 +53,21 @@ spec:
                   matchLabels:
                     {{- include "flotilla.selector" . | nindent 20 }}
                     app.kubernetes.io/component: balancer
+      {{- with .Values.node.topologyKey }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: {{ . }}
+          # A lost zone must not block a rollout.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "flotilla.selector" $ | nindent 14 }}
+              app.kubernetes.io/component: balancer
+          {{- if semverCompare ">=1.27-0" $.Capabilities.KubeVersion.Version }}
+          # The pods that a rollout is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          {{- end }}
+      {{- end }}
       {{- with .Values.balancer.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
@@ -75,6 +91,19 @@ spec:
               value: {{ .Values.balancer.logLevel }}
             - name: FLOTILLA_JAVA_OPTS
               value: {{ printf "-Dsun.net.inetaddr.ttl=2 %s" .Values.balancer.javaOptions | trim | quote }}
+            {{- if $sentinel.enabled }}
+            # These settings are not in the cluster file, which nodes of an earlier release may still have to read.
+            - name: FLOTILLA_BALANCER_REDIS_ADVERTISE
+              value: "{{ include "flotilla.sentinelHost" . }}:{{ int .Values.balancer.redis.service.port }}"
+            - name: FLOTILLA_BALANCER_REDIS_SENTINEL_LISTEN
+              value: {{ include "flotilla.listen" (dict "root" . "port" 26379) | quote }}
+            - name: FLOTILLA_BALANCER_REDIS_SENTINEL_ADVERTISE
+              value: "{{ include "flotilla.sentinelHost" . }}:{{ int $sentinel.port }}"
+            - name: FLOTILLA_BALANCER_SENTINEL_MASTERS
+              value: {{ join "," $sentinel.masters | quote }}
+            - name: FLOTILLA_BALANCER_SENTINEL_ANONYMOUS
+              value: {{ $sentinel.anonymous | quote }}
+            {{- end }}
             {{- with .Values.balancer.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -88,6 +117,9 @@ spec:
             {{- end }}
             {{- if .Values.balancer.redis.stale.enabled }}
             - {name: redis-stale, containerPort: 6380}
+            {{- end }}
+            {{- if $sentinel.enabled }}
+            - {name: redis-sentinel, containerPort: 26379}
             {{- end }}
           {{- if .Values.balancer.drainSeconds }}
           lifecycle:
@@ -155,6 +187,9 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.balancer.service.type }}
+  {{- with include "flotilla.trafficDistribution" . }}
+  trafficDistribution: {{ . }}
+  {{- end }}
   selector:
     {{- include "flotilla.selector" . | nindent 4 }}
     app.kubernetes.io/component: balancer

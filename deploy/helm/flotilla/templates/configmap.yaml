@@ -2,6 +2,8 @@
 {{- include "flotilla.check" . }}
 {{- $root := . }}
 {{- $fullname := include "flotilla.fullname" . }}
+{{- /* helm template prints no notes, so the warnings are comments here too. */}}
+{{- include "flotilla.warnings" . | replace "\n" "\n# " }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -78,6 +78,9 @@ spec:
         {{- if $redis.stale.enabled }}
         - {protocol: TCP, port: 6380}
         {{- end }}
+        {{- if $redis.sentinel.enabled }}
+        - {protocol: TCP, port: 26379}
+        {{- end }}
     - from:
         - podSelector:
             matchLabels:
@@ -98,6 +101,13 @@ spec:
     - ports:
         - {protocol: UDP, port: 53}
         - {protocol: TCP, port: 53}
+    {{- range .Values.balancer.env }}
+    {{- with include "flotilla.tracePort" . }}
+    # The receiver of traces.
+    - ports:
+        - {protocol: TCP, port: {{ . }}}
+    {{- end }}
+    {{- end }}
     {{- $keys := urlParse (default "" .Values.balancer.jwt.keys) }}
     {{- if eq $keys.scheme "https" }}
     # The keys of the issuer of JSON Web Tokens. A policy cannot name a host.

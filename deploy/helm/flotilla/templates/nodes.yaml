@@ -86,7 +86,7 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: {{ . }}
-          whenUnsatisfiable: {{ if and $root.Values.node.zoneFromLabel (not $nodes.pool) }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          whenUnsatisfiable: {{ if $nodes.pool }}ScheduleAnyway{{ else }}{{ include "flotilla.spreadOfSet" (dict "root" $root "name" $set) }}{{ end }}
           labelSelector:
             matchLabels:
               {{- include "flotilla.selector" $root | nindent 14 }}

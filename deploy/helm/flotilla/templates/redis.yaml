@@ -6,6 +6,13 @@
 {{- if and $stale.enabled (eq (int $stale.port) (int .Values.balancer.redis.service.port)) }}
 {{- fail "balancer.redis.stale.port: it must differ from balancer.redis.service.port" }}
 {{- end }}
+{{- $sentinel := .Values.balancer.redis.sentinel }}
+{{- if and $sentinel.enabled (not .Values.balancer.redis.enabled) }}
+{{- fail "balancer.redis.sentinel: it is a port of the Service that balancer.redis.enabled makes, so set that too" }}
+{{- end }}
+{{- if and $sentinel.enabled (has (int $sentinel.port) (list (int .Values.balancer.redis.service.port) (ternary (int $stale.port) 0 $stale.enabled))) }}
+{{- fail "balancer.redis.sentinel.port: it must differ from the Service's other ports" }}
+{{- end }}
 {{- if .Values.balancer.redis.enabled }}
 {{- $name := printf "%s-redis" (include "flotilla.fullname" .) }}
 {{- range $set := include "flotilla.sets" . | fromJsonArray }}
@@ -27,6 +34,9 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.balancer.redis.service.type }}
+  {{- with include "flotilla.trafficDistribution" . }}
+  trafficDistribution: {{ . }}
+  {{- end }}
   selector:
     {{- include "flotilla.selector" . | nindent 4 }}
     app.kubernetes.io/component: balancer
@@ -34,5 +44,8 @@ spec:
     - {name: redis, port: {{ int .Values.balancer.redis.service.port }}, targetPort: redis}
     {{- if $stale.enabled }}
     - {name: redis-stale, port: {{ int $stale.port }}, targetPort: redis-stale}
+    {{- end }}
+    {{- if $sentinel.enabled }}
+    - {name: redis-sentinel, port: {{ int $sentinel.port }}, targetPort: redis-sentinel}
     {{- end }}
 {{- end }}

@@ -27,8 +27,13 @@ record Chart(Path folder) {
 
   /** As the release flotilla in the namespace db. */
   String render(String values) throws IOException {
+    return render(values, "1.35.0");
+  }
+
+  String render(String values, String kubernetesVersion) throws IOException {
     return new Helm(folder)
         .template()
+        .withKubeVersion(kubernetesVersion)
         .withName("flotilla")
         .withNamespace("db")
         .withValuesFile(Files.writeString(folder.resolveSibling("values.yaml"), values))

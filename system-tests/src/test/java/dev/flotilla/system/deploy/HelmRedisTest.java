@@ -14,11 +14,14 @@ import dev.flotilla.server.config.Overrides;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** The chart's port and Service for Redis's clients. */
@@ -120,6 +123,62 @@ final class HelmRedisTest {
   void thePortForStaleReadsNeedsItsOwnNumber() {
     assertThatThrownBy(
             () -> render("balancer: {redis: {enabled: true, stale: {enabled: true, port: 6379}}}"))
+        .hasMessageContaining("must differ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', flotilla-redis.db.svc.cluster.local", "redis.example.com, redis.example.com"})
+  void theSentinelPortAdvertisesTheServiceUnderANameOfTheCertificate(String host, String advertised)
+      throws IOException {
+    Manifests manifests =
+        render(
+            """
+            tls: {certManager: true}
+            balancer: {redis: {enabled: true, sentinel: {enabled: true, port: 7, masters: [a, b], host: "%s"}}}
+            """
+                .formatted(host));
+    JsonNode container = containerOf(manifests.the("Deployment", "flotilla-balancer"));
+    Overrides variables =
+        Overrides.of(
+            List.of(),
+            container
+                .path("env")
+                .valueStream()
+                .collect(
+                    Collectors.toMap(
+                        each -> each.path("name").asString(),
+                        each -> each.path("value").asString())));
+    String file = manifests.the("ConfigMap", "flotilla").at("/data/cluster.yaml").asString();
+
+    ClusterConfig.Balancer balancer =
+        ClusterYaml.parse("cluster.yaml", file, directory, variables).balancer();
+    assertThat(variables.unusedVariables()).isEmpty();
+    assertThat(file).as("nodes of release 0.5 read it").doesNotContain("sentinel");
+    assertThat(balancer.redis().advertise()).hasToString(advertised + ":6379");
+    assertThat(balancer.redisSentinel().advertise()).hasToString(advertised + ":7");
+    assertThat(balancer.redisSentinel().listen()).hasToString("0.0.0.0:26379");
+    assertThat(balancer.sentinelMasters()).containsExactly("a", "b");
+    assertThat(balancer.sentinelAnonymous()).isFalse();
+    assertThat(list(manifests.the("Certificate", "flotilla-balancer").at("/spec/dnsNames")))
+        .contains(advertised);
+    assertThat(CertificateNames.of(cluster(manifests), "balancer").addresses())
+        .contains(advertised);
+    assertThat(manifests.the("Service", "flotilla-redis").at("/spec/ports/1"))
+        .hasToString("{\"name\":\"redis-sentinel\",\"port\":7,\"targetPort\":\"redis-sentinel\"}");
+    assertThat(container.toString())
+        .contains("{\"name\":\"redis-sentinel\",\"containerPort\":26379}");
+    assertThat(manifests.the("NetworkPolicy", "flotilla-balancer").at("/spec/ingress/0").toString())
+        .contains("26379");
+  }
+
+  @Test
+  void theSentinelPortNeedsToBeAskedForWithTheServiceAndItsOwnNumber() throws IOException {
+    assertThat(render("balancer: {redis: {enabled: true}}").all().toString())
+        .doesNotContain("26379", "SENTINEL");
+    assertThatThrownBy(() -> render("balancer: {redis: {sentinel: {enabled: true}}}"))
+        .hasMessageContaining("balancer.redis.enabled");
+    assertThatThrownBy(() ->
+            render("balancer: {redis: {enabled: true, sentinel: {enabled: true, port: 6379}}}"))
         .hasMessageContaining("must differ");
   }
 }

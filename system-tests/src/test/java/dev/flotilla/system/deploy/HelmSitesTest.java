@@ -13,6 +13,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** The setting {@code sites} needs a zone for every node, also for the founders. */
@@ -66,5 +68,73 @@ final class HelmSitesTest {
   void theLabelNeedsAKey() {
     assertThatThrownBy(() -> render("node: {zoneFromLabel: true, topologyKey: ''}"))
         .hasMessageContaining("needs a node.topologyKey");
+  }
+
+  @Test
+  void theBalancersOfEachRolloutSpreadOverTheZones() throws IOException {
+    JsonNode balancers = render("{}").the("Deployment", "flotilla-balancer");
+
+    JsonNode rule = podOf(balancers).at("/spec/topologySpreadConstraints/0");
+    assertThat(rule.path("topologyKey").asString("")).isEqualTo("topology.kubernetes.io/zone");
+    assertThat(rule.path("labelSelector")).isEqualTo(balancers.at("/spec/selector"));
+    assertThat(Manifests.list(rule.path("matchLabelKeys"))).containsExactly("pod-template-hash");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, auto, v1.35.1-eks-1, PreferSameZone",
+    "false, true, 1.31.0, PreferClose",
+    "true, auto, 1.30.0, ''",
+    "true, false, 1.35.0, ''",
+    "false, auto, 1.35.0, ''"
+  })
+  void theServicesPreferTheClientsZone(
+      boolean hasZones, String routing, String version, String expected) throws IOException {
+    String values =
+        "{node: {zoneFromLabel: %s}, balancer: {zoneRouting: %s, redis: {enabled: true}}}"
+            .formatted(hasZones, routing);
+    Manifests manifests = Manifests.parse(Chart.copy(directory).render(values, version));
+
+    assertThat(List.of("flotilla-balancer", "flotilla-redis"))
+        .map(name -> manifests.the("Service", name).at("/spec/trafficDistribution").asString(""))
+        .containsOnly(expected);
+  }
+
+  @Test
+  void aKubernetesThatDoesNotLabelPodsCausesAWarning() throws IOException {
+    String values = "{node: {zoneFromLabel: true}, balancer: {replicas: 3}}";
+
+    assertThat(Chart.copy(directory).render(values, "1.34.3"))
+        .contains("warning: node.zoneFromLabel needs Kubernetes 1.35");
+    assertThat(Chart.copy(directory).render(values, "v1.35.0-gke.1")).doesNotContain("warning: ");
+  }
+
+  /**
+   * Only an upgrade in a real cluster looks anything up, so the test passes the installed
+   * StatefulSet itself.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "false, auto, ScheduleAnyway",
+    "true, auto, DoNotSchedule",
+    "true, preferred, ScheduleAnyway",
+    "false, required, DoNotSchedule"
+  })
+  void anUpgradeDoesNotTightenTheSpreadOfPodsThatHaveVolumes(
+      boolean hadZones, String spread, String expected) throws IOException {
+    JsonNode installed =
+        render("node: {zoneFromLabel: " + hadZones + "}").the("StatefulSet", "flotilla-g1");
+    Chart chart =
+        Chart.copy(directory)
+            .with("installed.json", installed.toString())
+            .with(
+                "templates/extra.yaml",
+                """
+                {{- $installed := .Files.Get "installed.json" | fromJson }}
+                rule: {{ include "flotilla.spreadRule" (dict "node" .Values.node "installed" $installed "hasVolumes" true) }}
+                """);
+
+    assertThat(chart.render("node: {zoneFromLabel: true, zoneSpread: " + spread + "}"))
+        .contains("rule: " + expected);
   }
 }
