@@ -46,3 +46,6 @@ scrape_configs:
     static_configs:
       - targets:
           - balancer:8080
+    # compose.redis-sentinel.yaml mounts this file, which may be missing.
+    file_sd_configs:
+      - files: [sentinel-targets.yml]

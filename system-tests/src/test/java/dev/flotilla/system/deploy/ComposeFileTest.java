@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The Compose file and its cluster file agree with each other and with Prometheus' targets. */
 class ComposeFileTest {
@@ -236,5 +239,48 @@ class ComposeFileTest {
     cluster.nodes().forEach(node -> expected.add(node.http().advertise().toString()));
     expected.add(cluster.balancer().advertise().toString());
     assertThat(targets).containsExactlyInAnyOrderElementsOf(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "db.example"})
+  void theSentinelFileAddsThreeBalancersThatAdvertiseWhatClientsReach(String host)
+      throws IOException {
+    assertThat(cluster().balancer().redisSentinel()).isNull();
+    String text =
+        Files.readString(COMPOSE.resolve("compose.redis-sentinel.yaml"))
+            .replaceAll("\\$\\{SENTINEL_HOST:-(\\w*)}", host.isEmpty() ? "$1" : host)
+            .replaceAll("\\$\\{SENTINEL_\\w+:-(\\w*)}", "$1");
+    JsonNode added = Manifests.parse(text).all().getFirst().path("services");
+    List<String> published = new ArrayList<>();
+    List<String> scraped = new ArrayList<>();
+
+    for (String name :
+        added.at("/admin/environment/SENTINEL_BALANCERS").asString().split(" ", -1)) {
+      JsonNode service = added.path(name);
+      Overrides variables = Overrides.of(List.of(), Manifests.texts(service.path("environment")));
+      ClusterConfig.Balancer balancer =
+          ClusterYaml.read(COMPOSE.resolve("config/cluster.yaml"), variables).balancer();
+      assertThat(variables.unusedVariables()).isEmpty();
+      assertThat(balancer.sentinelAnonymous()).isFalse();
+      assertThat(list(service.path("command"))).startsWith("balancer", name);
+      assertThat(sharedSettings(service)).isEqualTo(sharedSettings(services().get("balancer")));
+      for (ClusterConfig.Endpoint endpoint : List.of(balancer.redis(), balancer.redisSentinel())) {
+        int port = endpoint.listen().port();
+        assertThat(endpoint.advertise()).hasToString((host.isEmpty() ? name : host) + ":" + port);
+        assertThat(list(service.path("ports")))
+            .contains("${FLOTILLA_PUBLISH:-127.0.0.1}:" + port + ":" + port);
+      }
+      published.addAll(list(service.path("ports")));
+      scraped.add(balancer.advertise().toString());
+    }
+
+    assertThat(published).hasSize(6).doesNotHaveDuplicates();
+    assertThat(list(read(COMPOSE.resolve("config/sentinel-targets.yml")).at("/0/targets")))
+        .isEqualTo(scraped);
+  }
+
+  private static JsonNode sharedSettings(JsonNode service) {
+    return ((ObjectNode) service.deepCopy())
+        .remove(List.of("command", "environment", "ports", "volumes"));
   }
 }
