@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +18,8 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What HAProxy does with the answers of the probe, before two stand-ins for balancers. */
 final class HaProxyRecipeIT {
@@ -52,17 +55,20 @@ final class HaProxyRecipeIT {
     }
   }
 
-  @Test
-  void aSilentBalancerLosesItsClients() throws IOException {
-    try (StandIn silent = new StandIn('s', 200);
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aBalancerThatIsSilentOrReachesOnlyAMinorityLosesItsClients(boolean isSilent)
+      throws IOException {
+    try (StandIn failing = new StandIn('s', 200);
         StandIn other = new StandIn('o', 200);
         HaProxy proxy =
             new HaProxy(
                 directory,
-                List.of(silent.redis.getLocalPort(), other.redis.getLocalPort()),
-                List.of(silent.probe(), other.probe()));
+                List.of(failing.redis.getLocalPort(), other.redis.getLocalPort()),
+                List.of(failing.probe(), other.probe()));
         Socket client = connectTo(proxy, 's')) {
-      silent.reach = NO_ANSWER;
+      failing.reach = isSilent ? NO_ANSWER : 200;
+      failing.body = "{\"reaches\":true,\"minority\":true}";
 
       assertThat(client.getInputStream().read()).isEqualTo(CLOSED);
       try (Socket next = connect(proxy)) {
@@ -122,6 +128,7 @@ final class HaProxyRecipeIT {
     final ServerSocket redis = new ServerSocket(0, 50, LOOPBACK);
     final AtomicInteger probes = new AtomicInteger();
     volatile int reach;
+    volatile String body = "{}";
     private final HttpServer http = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
 
     StandIn(char name, int reach) throws IOException {
@@ -134,7 +141,8 @@ final class HaProxyRecipeIT {
               return;
             }
             boolean isReach = exchange.getRequestURI().getPath().equals("/reachz");
-            exchange.sendResponseHeaders(isReach ? status : 200, -1);
+            exchange.sendResponseHeaders(isReach ? status : 200, 0);
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
             exchange.close();
             probes.incrementAndGet();
           });
