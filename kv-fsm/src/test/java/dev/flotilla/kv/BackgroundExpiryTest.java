@@ -64,4 +64,15 @@ final class BackgroundExpiryTest {
 
     assertThat(removedBy(Commands.put("lasting", "v"))).isEqualTo(256);
   }
+
+  @Test
+  void aLargeEntryRemovesAsManyRecordsAsItAdds() {
+    expireManyKeys();
+    replica.applyEntry(
+        IntStream.range(0, 500)
+            .mapToObj(i -> Commands.putFor("new" + i, "v", 9_000))
+            .toArray(Command[]::new));
+
+    assertThat(replica.machine.stats().keys()).isLessThanOrEqualTo(KEYS);
+  }
 }

@@ -121,6 +121,15 @@ class DatabaseCountersTest {
   }
 
   @Test
+  void aDatabaseWithoutTtlsIsCountedDespiteABacklogOfOtherRecords() {
+    replica.apply(put("redis/0/a", "v"));
+    applyEach(10_001, i -> putFor("redis/1/" + i, "v", 5));
+    replica.groupMillis = replica.nowMillis + 5;
+
+    assertThat(size(replica)).isEqualTo(1);
+  }
+
+  @Test
   void writesAndRestartsDuringTheScanAfterAnUpgradeCountOnce() {
     applyEach(500, i -> put("redis/0/" + i, "v"));
     long hash = replica.machine.stateHash();

@@ -49,7 +49,7 @@ public final class CountQueries {
       return count.setState(KeyspaceCount.State.STATE_SCANNING);
     }
     if (query.hasDatabase()) {
-      if (!subtractExpired(totals, nowMillis)) {
+      if (totals.hasKeysWithTtl(query.getDatabase()) && !subtractExpired(totals, nowMillis)) {
         return count.setState(KeyspaceCount.State.STATE_EXPIRY_BACKLOG);
       }
       oldestLockMillis(query.getDatabase(), nowMillis).ifPresent(count::setOldestLockMillis);

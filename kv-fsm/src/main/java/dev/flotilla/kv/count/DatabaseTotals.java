@@ -32,6 +32,10 @@ final class DatabaseTotals {
     }
   }
 
+  boolean hasKeysWithTtl(int database) {
+    return keysWithTtl[database] != 0;
+  }
+
   boolean isEmpty() {
     for (long count : keys) {
       if (count != 0) {

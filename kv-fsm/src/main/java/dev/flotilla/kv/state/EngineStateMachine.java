@@ -84,8 +84,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /**
    * Returns whether ticks remove most expired records. Each removal may read the disk, so after a
    * mass expiry, a full sweep in every client's entry would stall the group until all records are
-   * gone. A client's entry then removes only a few records, and twice as many as it adds, which
-   * still keeps up. The answer must follow from the replicated state.
+   * gone. A client's entry then removes only a few records, plus up to twice as many as it adds, so
+   * that writers cannot outrun the sweep. The answer must follow from the replicated state.
    */
   protected boolean hasBackgroundExpiry() {
     return false;
@@ -166,8 +166,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     for (byte[] command : entry.commands()) {
       results.add(execute(command, entry.fromClients()));
     }
-    if (sweepsAfterwards && expiry.additions() > additionsBefore) {
-      sweepUpTo((int) Math.min(SWEEP_LIMIT, 2 * (expiry.additions() - additionsBefore)));
+    int added = (int) (expiry.additions() - additionsBefore);
+    if (sweepsAfterwards && added > 0) {
+      sweepUpTo(added + Math.min(added, SWEEP_LIMIT));
     }
     return results;
   }
