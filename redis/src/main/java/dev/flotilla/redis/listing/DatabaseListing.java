@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,11 @@ public final class DatabaseListing {
 
   /** Roughly what a listed key takes beside its name. */
   private static final int KEY_BYTES = 64;
+
+  /**
+   * SCAN skips expired keys for this long, and then returns a cursor. Each may cost a disk read.
+   */
+  private static final long SKIP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
    * @param user whose limit a new cursor counts against
@@ -74,6 +80,10 @@ public final class DatabaseListing {
           && cursor == 0
           && limit == Long.MAX_VALUE
           && within == null;
+    }
+
+    private boolean returnsCursor() {
+      return limit != Long.MAX_VALUE && within == null;
     }
 
     public boolean accepts(Glob glob, ByteString name, KeyType found) {
@@ -199,6 +209,7 @@ public final class DatabaseListing {
     final Glob glob;
     final ByteString infix;
     final LockWait locks = new LockWait(environment.ticker());
+    final long startNanos = environment.ticker().nanoTime();
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
 
@@ -245,14 +256,16 @@ public final class DatabaseListing {
           question.type == null
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, false);
+      long skipNanos = question.returnsCursor() ? SKIP_NANOS : Long.MAX_VALUE;
       then(
-          scan.page(request.withInfix(infix), options(locks)),
+          scan.page(request.withInfix(infix), options(locks), skipNanos),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
               locks.noteProgress();
-              // A filtered page counts as full, so that one call of SCAN does bounded work.
-              result.examined += infix.isEmpty() ? page.keys().size() : keys;
+              boolean late = environment.ticker().nanoTime() - startNanos >= skipNanos;
+              // A filtered or late page counts as full, so that one call of SCAN does bounded work.
+              result.examined += infix.isEmpty() && !late ? page.keys().size() : keys;
               onPage(page);
             } else {
               repeatOrFail((Failed) answer, () -> readPage(rest));

@@ -36,6 +36,9 @@ public final class MergingScan implements PagedScan {
 
   private static final int SPARE_KEYS = 8;
 
+  /** Even a small page asks a group for up to this many keys, to get past expired ones. */
+  private static final int MAX_SKIP_KEYS = 256;
+
   private final KvService service;
   private final RouterEnvironment.Ticker ticker;
   private final RouterEnvironment.Timer timer;
@@ -55,6 +58,16 @@ public final class MergingScan implements PagedScan {
    */
   @Override
   public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
+    return page(scan, options, Long.MAX_VALUE);
+  }
+
+  /**
+   * Reads a page for a caller that prefers a prompt answer to a full one.
+   *
+   * @param skipNanos after this time, a round that has skipped keys ends the page
+   */
+  public CompletableFuture<KvAnswer> page(
+      KvRequest.Scan scan, CallOptions options, long skipNanos) {
     if (scan.range().isEmpty()) {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
@@ -65,7 +78,7 @@ public final class MergingScan implements PagedScan {
     int keysEach = withSpare(scan.limit() / groups, scan.limit());
     // Filling a page with rare matches could take longer than the timeout.
     int rounds = scan.infix().isEmpty() ? MAX_ROUNDS : 1;
-    return new Page(scan, options, groups).round(scan.range(), keysEach, rounds);
+    return new Page(scan, options, groups, skipNanos).round(scan.range(), keysEach, rounds);
   }
 
   /**
@@ -103,15 +116,17 @@ public final class MergingScan implements PagedScan {
     private final KvRequest.Scan scan;
     private final CallOptions options;
     private final int groups;
+    private final long skipNanos;
     private final long startNanos = ticker.nanoTime();
     private final List<Key> keys = new ArrayList<>();
     private long bytes;
     private int messagesPerDelete;
 
-    Page(KvRequest.Scan scan, CallOptions options, int groups) {
+    Page(KvRequest.Scan scan, CallOptions options, int groups, long skipNanos) {
       this.scan = scan;
       this.options = options;
       this.groups = groups;
+      this.skipNanos = skipNanos;
     }
 
     /** Asks all groups at once for the keys from the range's start on. */
@@ -127,12 +142,11 @@ public final class MergingScan implements PagedScan {
             ByteString next =
                 merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
             boolean full = keys.size() == scan.limit() || bytes >= scan.maxBytes() / 2;
-            return next == null || full || roundsLeft == 1
+            int found = keys.size() - before;
+            boolean late = found < keysEach && ticker.nanoTime() - startNanos >= skipNanos;
+            return next == null || full || late || roundsLeft == 1
                 ? CompletableFuture.completedFuture(endingBefore(next))
-                : round(
-                    range.startingAt(next),
-                    keysEachAfter(keysEach, keys.size() - before),
-                    roundsLeft - 1);
+                : round(range.startingAt(next), keysEachAfter(keysEach, found), roundsLeft - 1);
           });
     }
 
@@ -145,14 +159,18 @@ public final class MergingScan implements PagedScan {
     private int keysEachAfter(int asked, int found) {
       int missing = scan.limit() - keys.size();
       int expected = found == 0 ? 4 * asked : Math.min(4 * asked, asked * missing / found);
-      return withSpare(expected, scan.limit());
+      return withSpare(
+          expected, found < asked ? Math.max(scan.limit(), MAX_SKIP_KEYS) : scan.limit());
     }
 
-    /** The keys before a lock that has not ended in time make a page. The next begins there. */
+    /** Keeps what the page has read before a lock or a timeout. The next page begins there. */
     private KvAnswer cutShort(KvAnswer failure, KeyInterval unread) {
       return failure instanceof KvAnswer.Failed failed
-              && failed.code() == FailureCode.KEY_LOCKED
-              && !keys.isEmpty()
+              && switch (failed.code()) {
+                case KEY_LOCKED -> !keys.isEmpty();
+                case TIMEOUT -> !unread.start().equals(scan.range().start());
+                default -> false;
+              }
           ? endingBefore(unread.start())
           : failure;
     }

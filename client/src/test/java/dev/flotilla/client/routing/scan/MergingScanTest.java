@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.ManualTime;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.OneGroupService;
@@ -58,6 +59,34 @@ final class MergingScanTest {
     walk.page(scan(10), CallOptions.DEFAULT).join();
 
     assertThat(timeoutsNanos).startsWith(10 * SECOND, 9 * SECOND).endsWith(1L);
+  }
+
+  @Test
+  void aPageThatTimesOutAmongExpiredKeysKeepsItsProgress() {
+    KvAnswer timeout = KvAnswer.Failed.notApplied(1, 1, FailureCode.TIMEOUT, "too late");
+    KvService slow =
+        new OneGroupService(
+            (request, options) -> nowNanos < SECOND ? scan(request, options) : timeout);
+    MergingScan pages = new MergingScan(slow, () -> nowNanos, new ManualTime());
+
+    assertThat(pages.page(scan(10), CallOptions.DEFAULT).join())
+        .isInstanceOfSatisfying(
+            KvAnswer.Keys.class,
+            page -> assertThat(page.next()).isEqualTo(ByteString.copyFromUtf8("next")));
+    assertThat(pages.page(scan(10), CallOptions.DEFAULT).join()).isEqualTo(timeout);
+  }
+
+  @Test
+  void aSmallPagePassesExpiredKeysInGrowingSteps() {
+    List<Integer> limits = new ArrayList<>();
+    KvService expired =
+        new OneGroupService((request, options) -> {
+          limits.add(((KvRequest.Scan) request).limit());
+          return scan(request, options);
+        });
+    new MergingScan(expired, () -> 0, new ManualTime()).page(scan(1), CallOptions.DEFAULT).join();
+
+    assertThat(limits).startsWith(1).isSorted().endsWith(256);
   }
 
   @Test
