@@ -26,7 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApplyQueue {
   /** Maximum bytes of entries submitted to the applier and not yet applied (H52). */
-  private static final long WINDOW_BYTES = 8L << 20;
+  private static final long MAX_WINDOW_BYTES = 8L << 20;
+
+  /**
+   * Bytes alone do not bound the work, because a tiny entry may remove many expired records. A
+   * replica that catches up would hold all those changes in one batch, and delay the other groups.
+   */
+  private static final int WINDOW_ENTRIES = 128;
 
   private record ReadyRead(PendingReads.Batch batch, long index, long leaseEndNanos) {}
 
@@ -38,6 +44,10 @@ final class ApplyQueue {
   private final StateMachineHandle stateMachine;
   private final ClientRequests requests;
   private final LeaderClock leaderClock;
+
+  /** The window follows the size of the log cache, which is smaller on a small heap. */
+  private final long windowBytes;
+
   private final List<ReadyRead> readyReads = new ArrayList<>();
 
   /** State hashes that are wanted, by an index above {@link #submittedIndex}. */
@@ -70,6 +80,8 @@ final class ApplyQueue {
     this.stateMachine = stateMachine;
     this.requests = requests;
     this.leaderClock = leaderClock;
+    this.windowBytes =
+        Math.clamp(context.options.raft().maxCachedBytes(), Applier.PAGE_BYTES, MAX_WINDOW_BYTES);
     this.applied = stateMachine.published;
     this.target = applied.index();
     this.submittedIndex = applied.index();
@@ -142,12 +154,16 @@ final class ApplyQueue {
 
   /** Whether there are entries to submit, and room in the window. */
   boolean isDue() {
-    return submittedIndex < target && submittedBytes < WINDOW_BYTES && installing == null;
+    return submittedIndex < windowEnd() && submittedBytes < windowBytes && installing == null;
+  }
+
+  private long windowEnd() {
+    return Math.min(target, applied.index() + WINDOW_ENTRIES);
   }
 
   /** The next entries to submit, see {@link RaftCore#entries}. */
   List<Entry> next() {
-    long last = hashes.isEmpty() ? target : Math.min(target, hashes.firstKey());
+    long last = hashes.isEmpty() ? windowEnd() : Math.min(windowEnd(), hashes.firstKey());
     return core.entries(submittedIndex + 1, last, Applier.PAGE_BYTES);
   }
 
