@@ -9,6 +9,7 @@ import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.WorkloadPlan;
@@ -137,7 +138,13 @@ final class SimulatedStateMachines implements World.MachineFactory {
         scenario.cluster().topology().slots().ranges(group).stream()
             .map(range -> new SlotRange(range.from(), range.to()))
             .toList(),
-        kvSettings());
+        kvSettings(),
+        this::level);
+  }
+
+  /** Half of the seeds run at the newest level, where groups enable background expiry. */
+  private int level() {
+    return DeterministicRandom.below(random.roll(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;
   }
 
   KvSettings kvSettings() {
