@@ -61,7 +61,7 @@ final class KeyListing {
   /** User keys in the range. If {@code truncated}, the last one starts the next page. */
   private final java.util.List<ByteString> names = new ArrayList<>();
 
-  /** The keys of all records whose expiry is due; null if the page reads each of its records. */
+  /** Includes each record of the page whose expiry is due; null if the page reads them all. */
   private @Nullable Set<ByteString> due;
 
   private int skippedKeys;
@@ -178,11 +178,18 @@ final class KeyListing {
   /** Null if there are so many that reading the page's records costs less. */
   private @Nullable Set<ByteString> dueRecords(int pageKeys) {
     java.util.List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, pageKeys);
-    return entries.size() == pageKeys
-        ? null
-        : entries.stream()
-            .map(entry -> UnsafeByteOperations.unsafeWrap(entry.recordKey()))
-            .collect(Collectors.toSet());
+    if (entries.size() == pageKeys) {
+      return pageKeys > 0 && backlogIsElsewhere() ? Set.of() : null;
+    }
+    return entries.stream()
+        .map(entry -> UnsafeByteOperations.unsafeWrap(entry.recordKey()))
+        .collect(Collectors.toSet());
+  }
+
+  private boolean backlogIsElsewhere() {
+    byte[] first = KeyCodec.data(names.getFirst());
+    byte[] last = KeyCodec.data(names.getLast());
+    return state.counters().due().noneDueBetween(first, last, records.expiry(), nowMillis);
   }
 
   /** A lock or a move takes an expired key out of the expiry index, and leaves its record. */

@@ -140,6 +140,7 @@ final class KvState extends MovableState implements QuotaGroup {
 
   /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
   RecordStore openRecords(ExpiryIndex expiry) {
+    expiry.setListener(counters.due());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
     return new RecordStore(
         this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);

@@ -5,6 +5,7 @@ import static dev.flotilla.kv.Commands.put;
 import static dev.flotilla.kv.Commands.putFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.ReplicatedState;
@@ -55,7 +56,8 @@ class DatabaseCountersTest {
     KeyspaceCount count;
     do {
       count = group.query(query(0)).getCount();
-    } while (count.getState() == State.STATE_SCANNING);
+    } while (count.getState() == State.STATE_SCANNING
+        || count.getState() == State.STATE_COUNTING_EXPIRED);
     assertThat(count.getState()).isEqualTo(State.STATE_COUNTED);
     return count.getDatabasesList().stream().mapToLong(DatabaseCount::getKeys).sum();
   }
@@ -117,7 +119,37 @@ class DatabaseCountersTest {
     assertThat(size(replica)).isEqualTo(1);
 
     applyEach(10_000, i -> putFor("redis/0/" + i, "v", 5));
-    assertThat(count(0).getState()).isEqualTo(State.STATE_EXPIRY_BACKLOG);
+    assertThat(size(replica)).isEqualTo(1);
+  }
+
+  @Test
+  void theCountOfABacklogFollowsSweepsWritesAndTheQuerysTime() {
+    applyEach(10_600, i -> putFor("redis/0/" + i, "v", i < 10 ? 60 : 50));
+    long start = replica.nowMillis;
+    replica.groupMillis = start + 60;
+    assertThat(count(0).getState()).isEqualTo(State.STATE_COUNTING_EXPIRED);
+    assertThat(size(replica)).isZero();
+    replica.groupMillis = start + 55;
+    assertThat(size(replica)).isEqualTo(10);
+
+    replica.waitMillis(50);
+    replica.applyEntry(put("redis/0/100", "v"), putFor("redis/0/new", "v", 1));
+    assertThat(count(0).getDatabases(0).getKeys()).isEqualTo(11);
+  }
+
+  @Test
+  void namesAreListedWithoutTheirRecordsDespiteABacklogInAnotherDatabase() {
+    replica.apply(putFor("redis/0/a", "v", 60_000));
+    applyEach(20, i -> putFor("redis/1/" + i, "v", 5));
+    replica.groupMillis = replica.nowMillis + 5;
+    Query.Builder query = Query.newBuilder().setKnowsTypes(true);
+    query.getListBuilder().setNamesOnly(true).setLimit(10).setMaxBytes(1_000);
+    assertThat(replica.query(query.build()).getKeysList()).hasSize(1);
+
+    query.getListBuilder().setTo(ByteString.copyFromUtf8("redis/1"));
+    assertThat(replica.query(query.build()).getKeys(0).getRevision()).isZero();
+    query.getListBuilder().clearTo().setFrom(ByteString.copyFromUtf8("redis/1"));
+    assertThat(replica.query(query.build()).getKeysList()).isEmpty();
   }
 
   @Test

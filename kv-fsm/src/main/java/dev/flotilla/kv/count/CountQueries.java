@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
-import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
@@ -49,7 +48,12 @@ public final class CountQueries {
       return count.setState(KeyspaceCount.State.STATE_SCANNING);
     }
     if (query.hasDatabase()) {
-      if (totals.hasKeysWithTtl(query.getDatabase()) && !subtractExpired(totals, nowMillis)) {
+      if (canUseDueCounter()) {
+        if (!counters.due().advance(records.expiry(), nowMillis)) {
+          return count.setState(KeyspaceCount.State.STATE_COUNTING_EXPIRED);
+        }
+        totals.addAll(-1, counters.due().totals());
+      } else if (!subtractExpired(totals, nowMillis)) {
         return count.setState(KeyspaceCount.State.STATE_EXPIRY_BACKLOG);
       }
       oldestLockMillis(query.getDatabase(), nowMillis).ifPresent(count::setOldestLockMillis);
@@ -63,6 +67,15 @@ public final class CountQueries {
     return count.setState(KeyspaceCount.State.STATE_COUNTED).setExpiredKeys(counters.expiredKeys());
   }
 
+  /**
+   * Moves and large transactions suspend the expiry of some keys, which the counter cannot tell.
+   */
+  private boolean canUseDueCounter() {
+    return !state.transfers().holdsAny()
+        && !state.deferred().canResume()
+        && records.intents().count() == 0;
+  }
+
   /** Subtracts the expired keys that are still stored. Returns false if it cannot find them all. */
   private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
     List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
@@ -72,7 +85,7 @@ public final class CountQueries {
     }
     for (ExpiryIndex.Due due : entries) {
       byte[] key = due.recordKey();
-      int database = RecordKind.of(key).countedKeys() > 0 ? Databases.of(key) : Databases.NONE;
+      int database = DueKeyCounter.databaseOf(key);
       if (database != Databases.NONE
           && !state.transfers().holds(KeyCodec.slotOf(key))
           && !records.intents().suspendsExpiry(KeyCodec.slotOf(key), KeyCodec.userKey(key))) {

@@ -26,6 +26,7 @@ public final class DatabaseCounters implements KeyListener {
 
   private final KvEngine engine;
   private final MovableState state;
+  private final DueKeyCounter due;
   private SlotSetCounter stored = ofAllSlots();
 
   // The slots of the last moves that a query has met. These two counters are only in memory.
@@ -37,6 +38,11 @@ public final class DatabaseCounters implements KeyListener {
   public DatabaseCounters(KvEngine engine, MovableState state) {
     this.engine = engine;
     this.state = state;
+    due = new DueKeyCounter(state);
+  }
+
+  public DueKeyCounter due() {
+    return due;
   }
 
   private static SlotSetCounter ofAllSlots() {
@@ -55,6 +61,7 @@ public final class DatabaseCounters implements KeyListener {
     outgoing = ofNoSlots();
     incoming = ofNoSlots();
     expiredKeys = 0;
+    due.reset();
     if (!header.atEnd() && header.readByte() == VERSION) {
       expiredKeys = header.readNumber();
       stored.readFrom(header);

@@ -32,8 +32,8 @@ final class DatabaseTotals {
     }
   }
 
-  boolean hasKeysWithTtl(int database) {
-    return keysWithTtl[database] != 0;
+  long keys(int database) {
+    return keys[database];
   }
 
   boolean isEmpty() {

@@ -26,6 +26,10 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
     return outgoing.slots().get(slot) || incoming.slots().get(slot);
   }
 
+  public boolean holdsAny() {
+    return !outgoing.slots().isEmpty() || !incoming.slots().isEmpty();
+  }
+
   /** Whether the slot is between two groups. */
   public boolean pauses(int slot) {
     return (outgoing.awaitsDecision() && outgoing.slots().get(slot))

@@ -15,7 +15,13 @@ public final class ExpiryIndex {
 
   public record Due(long atMillis, byte[] recordKey) {}
 
+  /** Is called before an entry is added or removed. */
+  public interface Listener {
+    void changing(byte[] indexKey, boolean present);
+  }
+
   private final WriteBatch staged;
+  private Listener listener = (_, _) -> {};
 
   /** Lower bound of all entries' times; MAX_VALUE when there are none. */
   private long floorMillis;
@@ -27,6 +33,10 @@ public final class ExpiryIndex {
 
   public ExpiryIndex(WriteBatch staged) {
     this.staged = staged;
+  }
+
+  public void setListener(Listener listener) {
+    this.listener = listener;
   }
 
   /** Resets the cached bound after the engine's content was replaced. */
@@ -42,7 +52,9 @@ public final class ExpiryIndex {
 
   public void add(long atMillis, byte[] recordKey) {
     additions++;
-    staged.putNew(RecordKeys.expiry(atMillis, recordKey), EMPTY);
+    byte[] key = RecordKeys.expiry(atMillis, recordKey);
+    listener.changing(key, true);
+    staged.putNew(key, EMPTY);
     if (atMillis <= floorMillis) {
       floorMillis = atMillis;
       floorExact = true;
@@ -50,7 +62,9 @@ public final class ExpiryIndex {
   }
 
   public void remove(long atMillis, byte[] recordKey) {
-    staged.delete(RecordKeys.expiry(atMillis, recordKey));
+    byte[] key = RecordKeys.expiry(atMillis, recordKey);
+    listener.changing(key, false);
+    staged.delete(key);
     if (atMillis == floorMillis) {
       floorExact = false;
     }

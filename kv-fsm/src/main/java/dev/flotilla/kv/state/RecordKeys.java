@@ -41,11 +41,11 @@ public final class RecordKeys {
     return key;
   }
 
-  static long expiryMillis(byte[] indexKey) {
+  public static long expiryMillis(byte[] indexKey) {
     return getLong(indexKey, 2);
   }
 
-  static byte[] expiringRecord(byte[] indexKey) {
+  public static byte[] expiringRecord(byte[] indexKey) {
     return Arrays.copyOfRange(indexKey, EXPIRY_HEAD_BYTES, indexKey.length);
   }
 

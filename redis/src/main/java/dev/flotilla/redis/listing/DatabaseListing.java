@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
+import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
@@ -39,6 +40,9 @@ public final class DatabaseListing {
 
   /** Roughly what a listed key takes beside its name. */
   private static final int KEY_BYTES = 64;
+
+  /** DBSIZE asks this often while groups count their expired keys, and then lists the keys. */
+  private static final int MAX_COUNT_STEPS = 10_000;
 
   /**
    * SCAN skips expired keys for this long, and then returns a cursor. Each may cost a disk read.
@@ -212,6 +216,7 @@ public final class DatabaseListing {
     final long startNanos = environment.ticker().nanoTime();
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
+    int countSteps;
 
     Lister(Question question, LongPredicate mayHold) {
       this.question = question;
@@ -234,6 +239,10 @@ public final class DatabaseListing {
         done.complete(result);
       } else if (round.failure() instanceof Failed failed) {
         repeatOrFail(failed, this::readCounters);
+      } else if (round.failure() instanceof KvAnswer.Counted counted
+          && counted.count().getState() == KeyspaceCount.State.STATE_COUNTING_EXPIRED
+          && ++countSteps < MAX_COUNT_STEPS) {
+        readCounters();
       } else {
         readPage(result.covered); // a group's counters cannot be used now
       }

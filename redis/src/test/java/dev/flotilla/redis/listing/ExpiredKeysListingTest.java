@@ -2,8 +2,10 @@ package dev.flotilla.redis.listing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
+import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,14 @@ class ExpiredKeysListingTest {
     redis.groups.roundTrip = Duration.ofMillis(400);
 
     assertThat(ReplyText.of(redis.run("KEYS *"))).contains("{b}").doesNotContain("{a}");
+  }
+
+  @Test
+  void dbsizeListsNothing() {
+    redis.groups.recording = true;
+
+    assertThat(redis.run("DBSIZE")).isEqualTo(Reply.integer(1));
+    assertThat(redis.groups.queries).allMatch(Query::hasCount);
   }
 
   @Test

@@ -1,0 +1,111 @@
+package dev.flotilla.kv.count;
+
+import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.RecordKeys;
+import dev.flotilla.kv.state.ReplicatedState;
+import java.util.Arrays;
+
+/**
+ * Counts each database's due entries in the expiry index, so that queries during a mass expiry need
+ * not read every record. Queries scan the index in steps, and writes update the part that has been
+ * scanned. The counts are only in memory.
+ */
+public final class DueKeyCounter implements ExpiryIndex.Listener {
+  private static final int ENTRIES_PER_QUERY = 10_000;
+  private static final byte[] EMPTY = new byte[0];
+
+  private final ReplicatedState state;
+  private DatabaseTotals totals = new DatabaseTotals();
+
+  /** The totals cover exactly the index entries below this key. */
+  private byte[] end = indexKeyAt(0);
+
+  DueKeyCounter(ReplicatedState state) {
+    this.state = state;
+  }
+
+  void reset() {
+    totals = new DatabaseTotals();
+    end = indexKeyAt(0);
+  }
+
+  DatabaseTotals totals() {
+    return totals;
+  }
+
+  @Override
+  public void changing(byte[] indexKey, boolean present) {
+    // The entry of a locked key may be added or removed twice.
+    if (isCounted(indexKey) && (state.get(indexKey) != null) != present) {
+      count(present ? 1 : -1, indexKey);
+    }
+  }
+
+  /** Returns true if two data records lie in one database, which is known to have no due entry. */
+  public boolean noneDueBetween(byte[] first, byte[] last, ExpiryIndex expiry, long nowMillis) {
+    int database = Databases.of(first);
+    return database != Databases.NONE
+        && database == Databases.of(last)
+        && advance(expiry, nowMillis)
+        && totals.keys(database) == 0;
+  }
+
+  /** Scans one step. Returns whether the totals now cover exactly the entries that are due. */
+  boolean advance(ExpiryIndex expiry, long nowMillis) {
+    byte[] target = indexKeyAt(nowMillis + 1);
+    if (isCounted(target)) {
+      // Queries that have waited may arrive out of the order of their times.
+      if (Arrays.equals(scan(-1, target, end), end)) {
+        end = target;
+      } else {
+        reset();
+      }
+    } else {
+      // Starting at the earliest entry skips the tombstones of the swept ones.
+      byte[] earliest = indexKeyAt(expiry.earliestMillis().orElse(Long.MAX_VALUE));
+      end = scan(1, isCounted(earliest) ? end : earliest, target);
+    }
+    return Arrays.equals(end, target);
+  }
+
+  /** Counts a limited number of entries, and returns the key at which it has stopped. */
+  private byte[] scan(int sign, byte[] from, byte[] to) {
+    byte[][] reached = {to};
+    int[] left = {ENTRIES_PER_QUERY};
+    if (Arrays.compareUnsigned(from, to) < 0) {
+      state.scanArea(
+          from,
+          to,
+          (key, _) -> {
+            if (left[0]-- == 0) {
+              reached[0] = key;
+              return false;
+            }
+            count(sign, key);
+            return true;
+          });
+    }
+    return reached[0];
+  }
+
+  private void count(int sign, byte[] indexKey) {
+    int database = databaseOf(RecordKeys.expiringRecord(indexKey));
+    if (database != Databases.NONE) {
+      totals.add(sign, database, RecordKeys.expiryMillis(indexKey));
+    }
+  }
+
+  /** Accepts the key of any record that expires, such as a session's. */
+  static int databaseOf(byte[] recordKey) {
+    return RecordKind.of(recordKey).countedKeys() > 0 ? Databases.of(recordKey) : Databases.NONE;
+  }
+
+  private boolean isCounted(byte[] indexKey) {
+    return Arrays.compareUnsigned(indexKey, end) < 0;
+  }
+
+  private static byte[] indexKeyAt(long millis) {
+    return RecordKeys.expiry(millis, EMPTY);
+  }
+}
