@@ -9,6 +9,7 @@ import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Effect.Refusal;
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.Membership;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -243,18 +244,21 @@ final class MemberChange {
       return "node " + removedNode + " is the group's last voter";
     }
     long timeoutNanos = context.options.raft().electionTimeoutMaxNanos();
-    long alive =
+    List<String> silent =
         target.voters().stream()
             .filter(node ->
-                node == context.options.node()
-                    || status.peers().stream()
-                        .anyMatch(
+                node != context.options.node()
+                    && status.peers().stream()
+                        .noneMatch(
                             peer -> peer.node() == node && peer.sinceContactNanos() < timeoutNanos))
-            .count();
+            .sorted()
+            .map(node -> "node " + node)
+            .toList();
+    int alive = target.voters().size() - silent.size();
     return alive > target.voters().size() / 2
         ? null
-        : "without node %s only %s of %s voters answer, and the group would stop"
-            .formatted(removedNode, alive, target.voters().size());
+        : "without node %s only %s of %s voters answer, and the group would stop; no answer from %s"
+            .formatted(removedNode, alive, target.voters().size(), String.join(", ", silent));
   }
 
   /**

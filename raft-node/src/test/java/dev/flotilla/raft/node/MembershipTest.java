@@ -461,7 +461,9 @@ final class MembershipTest {
       cluster.run(1_500);
       ChangeMembersProgress end = change(cluster, remove(alive));
       assertThat(end.getStage()).isEqualTo(ChangeStage.CHANGE_STAGE_NOT_APPLIED);
-      assertThat(end.getMessage()).contains("only 1 of 2 voters answer");
+      assertThat(end.getMessage())
+          .contains("only 1 of 2 voters answer")
+          .endsWith("no answer from node " + dead);
       done(cluster, remove(dead));
       assertThat(voters(cluster)).hasSize(2);
     }
