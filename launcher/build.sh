@@ -60,6 +60,7 @@ readonly MAVEN_PROGRESS=(
 # Builds without tests and lint, in other folders than `mvn verify`. The jars are moved into place at the end, so a
 # running cluster keeps the ones that it opened.
 build() {
+  [[ -x "$JAVA_HOME/bin/javac" ]] || no_jdk
   if ! command -v mvn >/dev/null; then
     echo "error: the first start builds Flotilla with Maven (3.8.7 or newer), which is not on the PATH." \
       "Install it, for instance with: apt install maven" >&2

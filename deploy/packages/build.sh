@@ -3,7 +3,7 @@
 #
 #   deploy/packages/build.sh [--arch ARCH] [--output DIR] [--built] [--image [OPTION...]]
 #
-#   --arch     x86_64 or aarch64. Default: this machine's
+#   --arch     x86_64 or aarch64. Default: this machine's. Packages for another one have no Java runtime
 #   --output   the folder for the files. Default: target/packages
 #   --built    runs no Maven, and packs what `mvn package` with -Prelease or -Pfull has made
 #   --image    also builds the container image. What follows are options of deploy/docker/build.sh
@@ -59,7 +59,14 @@ trap 'rm -rf "$work"' EXIT
 archive=$("$here/archive.sh" "$work" "$arch")
 name=${archive##*/}
 name=${name%-linux-*}
-"$here/deb.sh" "$archive" >/dev/null
+with_runtime=""
+if [[ "$archive" == *"-linux-$(uname -m).tar.gz" ]]; then
+  with_runtime=$("$here/runtime.sh" "$archive") || (($? == 3))
+else
+  echo "A Java runtime for $arch can be linked only on such a machine." >&2
+fi
+[[ -n "$with_runtime" ]] || echo "warning: these packages have no Java runtime, so they need Java 25." >&2
+"$here/deb.sh" "${with_runtime:-$archive}" >/dev/null
 cp "$root/launcher/target/flotilla/sbom.cdx.json" "$work/$name.cdx.json"
 cp "$root/backup-plugins/target/flotilla/sbom.cdx.json" "$work/$name-backup-plugins.cdx.json"
 

@@ -1,5 +1,5 @@
 # A cluster of three machines. Put in your addresses, and give every machine the same file as /etc/flotilla/cluster.yaml.
-# docs/operate/systemd.md has the steps, and docs/reference/configuration.md all keys.
+# `flotilla setup create` writes such a file for you. docs/reference/configuration.md describes all keys.
 cluster: production
 data-dir: /var/lib/flotilla
 # The folder of the certificates, beside this file.

@@ -8,7 +8,7 @@ umask 022
 here=$(CDPATH="" cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 readonly here archive=${1:-}
 
-if ! [[ "${archive##*/}" =~ ^flotilla-(.+)-linux-(x86_64|aarch64)\.tar\.gz$ ]]; then
+if ! [[ "${archive##*/}" =~ ^flotilla-(.+)-linux-(x86_64|aarch64)(-jre)?\.tar\.gz$ ]]; then
   echo "error: expected an archive such as flotilla-VERSION-linux-x86_64.tar.gz, found '$archive'" >&2
   exit 2
 fi
@@ -29,9 +29,15 @@ install -D -m 644 "$home/share/completion.bash" "$tree/usr/share/bash-completion
 install -D -m 644 "$home/LICENSE" "$tree/usr/share/doc/flotilla/copyright"
 ln -s -t "$tree/usr/share/doc/flotilla" ../../../../opt/flotilla/{README.md,CHANGELOG.md,docs,examples}
 
+if [[ -d "$home/runtime" ]]; then
+  printf '\n%s\n' "The Java runtime is under the GPL, version 2, with the Classpath Exception: see /opt/flotilla/runtime/legal." \
+    >>"$tree/usr/share/doc/flotilla/copyright"
+fi
+
 size=$(du -sk --apparent-size "$tree" | cut -f 1)
 install -D -m 755 -t "$tree/DEBIAN" "$here"/debian/{preinst,postinst,prerm,postrm}
 sed -e "s/@VERSION@/$version/" -e "s/@ARCH@/$arch/" -e "s/@SIZE@/$size/" "$here/debian/control" >"$tree/DEBIAN/control"
+[[ ! -d "$home/runtime" ]] || sed -i '/^Recommends:/d' "$tree/DEBIAN/control" # it recommends only Java
 (cd "$tree" && find opt usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)
 
 SOURCE_DATE_EPOCH=$(stat -c %Y "$home/flotilla") dpkg-deb --root-owner-group -Zzstd -z1 --build "$tree" "$package" >/dev/null

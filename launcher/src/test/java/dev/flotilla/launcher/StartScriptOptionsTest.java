@@ -122,6 +122,7 @@ final class StartScriptOptionsTest {
   void theFirstBuildStarts(String variables, String collector) throws Exception {
     Files.delete(home.resolve("lib"));
     script.file("launcher/build.sh", Files.readString(Path.of("build.sh")));
+    script.program("bin/javac", "");
     script.program("bin/mvn", "#!/bin/sh\nexec java $MAVEN_OPTS\n");
 
     script.start(parse(variables), "status");

@@ -12,19 +12,16 @@ import dev.flotilla.server.config.ClusterConfig.Tls;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.tls.CertificateIdentity;
 import java.io.IOException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import javax.security.auth.x500.X500Principal;
-import org.bouncycastle.asn1.x509.GeneralName;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,10 +53,6 @@ public final class CertCommand implements Runnable {
   private static final String HOLDER =
       "A node, as in n1; balancer; admin; backup; or ROLE/NAME, as in admin/anna, user/anna,"
           + " client/orders or monitor/prometheus.";
-
-  /** The types of subject alternative names that are host names and IP addresses. */
-  private static final Set<Integer> ADDRESS_TYPES =
-      Set.of(GeneralName.dNSName, GeneralName.iPAddress);
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -161,7 +154,7 @@ public final class CertCommand implements Runnable {
     List<String> reissued = new ArrayList<>();
     for (CertificateNames holder : holders) {
       X509Certificate certificate = folder.certificate(holder.file());
-      Set<String> present = addresses(certificate);
+      Set<String> present = CertificateFolder.addresses(certificate);
       Set<String> all = new LinkedHashSet<>(present);
       all.addAll(holder.addresses());
       all.addAll(extra);
@@ -226,7 +219,7 @@ public final class CertCommand implements Runnable {
         List<CertificateIdentity> identities = CertificateIdentity.of(entry.getValue());
         if (!identities.isEmpty()) {
           CertificateIdentity identity = identities.getFirst();
-          Set<String> addresses = addresses(entry.getValue());
+          Set<String> addresses = CertificateFolder.addresses(entry.getValue());
           CertificateNames.all(target.config).stream()
               .filter(holder -> holder.identity().equals(identity))
               .forEach(holder -> addresses.addAll(holder.addresses()));
@@ -260,21 +253,6 @@ public final class CertCommand implements Runnable {
     return files;
   }
 
-  private static Set<String> addresses(X509Certificate certificate) {
-    Set<String> addresses = new LinkedHashSet<>();
-    try {
-      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-      for (List<?> name : names == null ? List.<List<?>>of() : names) {
-        if (name.get(0) instanceof Integer type && ADDRESS_TYPES.contains(type)) {
-          addresses.add(String.valueOf(name.get(1)));
-        }
-      }
-    } catch (CertificateParsingException e) {
-      throw CommandFailure.failed("A certificate cannot be read: " + e.getMessage(), "");
-    }
-    return addresses;
-  }
-
   @Command(name = "list", description = "Lists all certificates with holder, expiry and addresses.")
   int list(@Mixin ClusterOptions options) throws IOException {
     Target target = Target.withAuthority(options);
@@ -294,7 +272,7 @@ public final class CertCommand implements Runnable {
               .orElse(certificate.getSubjectX500Principal().getName());
       boolean revoked = target.certificates.isRevoked(certificate);
       String state = revoked ? "revoked" : expires.isBefore(now) ? "expired" : "valid";
-      Set<String> addresses = addresses(certificate);
+      Set<String> addresses = CertificateFolder.addresses(certificate);
       long days = Duration.between(now, expires).toDays();
       table.row(entry.getKey(), who, days, state, String.join(" ", addresses));
       documents.add(

@@ -74,7 +74,8 @@ public final class InitCommand implements Callable<Integer> {
           new NewCluster(config, cluster, terminal, timeout, options.cluster().argument());
       // Some nodes of an initialised cluster may be down.
       boolean isNew =
-          !isInitialised(config, nodes.awaitNodes("init", view -> isInitialised(config, view)));
+          !NewCluster.isInitialised(
+              config, nodes.awaitNodes("init", view -> NewCluster.isInitialised(config, view)));
       if (isNew) {
         nodes.requireSameClusterFile();
         ClusterView view = cluster.fetchView();
@@ -103,10 +104,6 @@ public final class InitCommand implements Callable<Integer> {
           terminal, Json.object("cluster", config.clusterId(), "changed", isNew), message);
       return ExitCode.DONE;
     }
-  }
-
-  private static boolean isInitialised(ClusterConfig config, ClusterView view) {
-    return view.group(config.meta().id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
   /** Bootstrapping would put empty groups beside the restored ones. */

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.certs;
 
+import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.tls.CertificateIdentity;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PrivateKey;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -26,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +49,10 @@ public final class CertificateFolder {
   private static final String REPLACED = "replaced.pem";
 
   private static final Duration EXPIRES_SOON = Duration.ofDays(30);
+
+  /** The types of subject alternative names that are host names and IP addresses. */
+  private static final Set<Integer> ADDRESS_TYPES =
+      Set.of(GeneralName.dNSName, GeneralName.iPAddress);
 
   private final Path folder;
 
@@ -185,6 +192,32 @@ public final class CertificateFolder {
     return wanted.stream()
         .filter(address -> !known.contains(CertificateAuthority.canonical(address)))
         .toList();
+  }
+
+  /**
+   * Whether the holder's certificate has its identity and all its addresses, and is not revoked.
+   */
+  public boolean isUsable(CertificateNames holder) throws IOException {
+    X509Certificate certificate = certificate(holder.file());
+    return !isRevoked(certificate)
+        && CertificateIdentity.of(certificate).contains(holder.identity())
+        && missingAddresses(holder.addresses(), addresses(certificate)).isEmpty();
+  }
+
+  /** The host names and IP addresses that a certificate is valid for. */
+  public static Set<String> addresses(X509Certificate certificate) {
+    Set<String> addresses = new LinkedHashSet<>();
+    try {
+      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+      for (List<?> name : names == null ? List.<List<?>>of() : names) {
+        if (name.get(0) instanceof Integer type && ADDRESS_TYPES.contains(type)) {
+          addresses.add(String.valueOf(name.get(1)));
+        }
+      }
+    } catch (CertificateParsingException e) {
+      throw CommandFailure.failed("A certificate cannot be read: " + e.getMessage(), "");
+    }
+    return addresses;
   }
 
   private List<X509Certificate> replaced() throws IOException {

@@ -41,6 +41,7 @@ import dev.flotilla.launcher.recover.RecoverCommand;
 import dev.flotilla.launcher.restart.RestartCommand;
 import dev.flotilla.launcher.restore.RestoreCommand;
 import dev.flotilla.launcher.restore.UndeleteCommand;
+import dev.flotilla.launcher.setup.SetupCommand;
 import dev.flotilla.launcher.shell.ShellCommand;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.launcher.topology.GroupsCommand;
@@ -76,7 +77,7 @@ public final class CommandTree {
   private static final List<String> NAMES =
       List.of(
           """
-          up start stop restart logs node init balancer
+          up start stop setup restart logs node init balancer
           get set delete scan du cas incr ttl expire batch txn shell lock elect watch export import backup restore undelete recover
           status top slow watch-cluster health step-down verify demo completion groups nodes balancers placement quota limits members upgrade access cert
           chaos bench simulate\
@@ -134,6 +135,7 @@ public final class CommandTree {
       case "up" -> withHelp(annotated(new UpCommand(terminal)));
       case "start" -> withHelp(annotated(new StartCommand(terminal)));
       case "stop" -> withHelp(annotated(new StopCommand(terminal)));
+      case "setup" -> withHelp(annotated(new SetupCommand(terminal, CommandTree::only)));
       case "restart" -> withHelp(annotated(new RestartCommand(terminal)));
       case "logs" -> withHelp(annotated(new LogsCommand(terminal)));
       case "node" -> withHelp(annotated(new NodeCommand(terminal)));

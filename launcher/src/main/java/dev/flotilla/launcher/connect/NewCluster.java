@@ -58,6 +58,10 @@ public record NewCluster(
     return last;
   }
 
+  public static boolean isInitialised(ClusterConfig config, ClusterView view) {
+    return view.group(config.meta().id()).filter(group -> group.commitIndex() > 0).isPresent();
+  }
+
   /** Returns the groups that still have no leader after the timeout. */
   public List<String> awaitLeaders() throws InterruptedException {
     return Poller.SYSTEM.poll(

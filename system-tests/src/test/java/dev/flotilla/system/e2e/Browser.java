@@ -10,7 +10,7 @@ import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
 
 /** Debian's Chromium, without a window. */
-final class Browser {
+public final class Browser {
   static final Path PICTURES = Path.of("target", "screenshots");
 
   private static final Path BROWSER = Path.of("/usr/bin/chromium");
@@ -19,7 +19,7 @@ final class Browser {
   private Browser() {}
 
   /** Skips the test if there is none. */
-  static ChromeDriver open() throws IOException {
+  public static ChromeDriver open() throws IOException {
     assumeTrue(
         Files.isExecutable(BROWSER) && Files.isExecutable(DRIVER),
         "no browser here: Debian's chromium and chromium-driver are needed");

@@ -15,8 +15,8 @@ import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /** What the tests of the dashboard do with its window. */
-record DashboardWindow(ChromeDriver browser) {
-  static final List<String> PAGES =
+public record DashboardWindow(ChromeDriver browser) {
+  public static final List<String> PAGES =
       List.of(
           "overview",
           "load",
@@ -34,7 +34,7 @@ record DashboardWindow(ChromeDriver browser) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /** Follows the link in the navigation, and waits until the page has read its data. */
-  void open(String page) {
+  public void open(String page) {
     click("[data-link=" + page + "]");
     assertThat(browser.findElement(By.tagName("html")).getDomAttribute("data-page"))
         .isEqualTo(page);
@@ -111,7 +111,7 @@ record DashboardWindow(ChromeDriver browser) {
   }
 
   /** What the browser's console has got since the last call: a refused script, an exception. */
-  List<String> logErrors() {
+  public List<String> logErrors() {
     return browser.manage().logs().get("browser").getAll().stream()
         .filter(entry -> entry.getLevel().intValue() >= Level.SEVERE.intValue())
         .map(LogEntry::getMessage)

@@ -44,7 +44,7 @@ final class PackagesIT {
   private static Path unpacked;
   private static Workplace tools;
 
-  /** What a user's machine has: no Maven, and a Java in JAVA_HOME. */
+  /** What a user's machine has: neither Maven nor a chosen Java. */
   private static Map<String, String> userEnvironment;
 
   @BeforeAll
@@ -65,7 +65,7 @@ final class PackagesIT {
     asRoot(unpacked, unpacked, manual(INSTALL, "Packages").subList(0, 1));
     unpacked = only(unpacked, "flotilla-*[0-9]");
     userEnvironment =
-        Map.of("JAVA_HOME", java, "PATH", pathWithoutMaven(), "FLOTILLA_START_CACHE", "off");
+        Map.of("JAVA_HOME", "", "PATH", pathWithoutMavenAndJava(), "FLOTILLA_START_CACHE", "off");
   }
 
   @Test
@@ -79,6 +79,23 @@ final class PackagesIT {
     // Encryption is among the libraries in lib/backup.
     user.run(unpacked.resolve("flotilla"), "backup", "key", "create", "key.json");
     assertThat(folder.resolve("key.json")).isNotEmptyFile();
+  }
+
+  @Test
+  void oneArchiveHasARuntimeWithItsLicenceAndTheOtherHasNone(@TempDir Path folder)
+      throws Exception {
+    Workplace user = new Workplace(folder, userEnvironment);
+    String options = "FLOTILLA_JAVA_OPTS=-XshowSettings:properties -Xshare:on";
+    assertThat(user.run("env", options, unpacked.resolve("flotilla"), "--version").err())
+        .contains("java.home = " + unpacked.toRealPath().resolve("runtime"));
+    assertThat(unpacked.resolve("runtime/legal/java.base/LICENSE")).isNotEmptyFile();
+    assertThat(tools.run("dpkg-deb", "--field", only(packages, "*.deb")).out())
+        .doesNotContain("jre");
+
+    tools.run("tar", "-C", folder, "-x", "-f", only(packages, "*-linux-*64.tar.gz"));
+    Path plain = only(folder, "flotilla-*");
+    assertThat(plain.resolve("runtime")).doesNotExist();
+    assertThat(tools.run(plain.resolve("flotilla"), "--version").out()).startsWith("flotilla ");
   }
 
   @Test
@@ -134,7 +151,7 @@ final class PackagesIT {
     Files.createSymbolicLink(
         Files.createDirectory(folder.resolve("target")).resolve("packages"), packages);
     asRoot(root, folder, manual("README.md", "Install"));
-    List<String> steps = new ArrayList<>(manual(SYSTEMD, "The four steps"));
+    List<String> steps = new ArrayList<>(manual(SYSTEMD, "With your own cluster file"));
     // The page leaves it to the reader to bring the certificates to a machine.
     steps.replaceAll(step -> step.startsWith("flotilla cert") ? step + " && cp tls/* ." : step);
     asRoot(root, folder, steps);
@@ -331,7 +348,7 @@ final class PackagesIT {
 
   /** Runs steps in one shell, in a folder that has the packages. Their / is {@code root}. */
   private static void asRoot(Path root, Path folder, List<String> steps) throws Exception {
-    for (String glob : List.of("*-linux-*.tar.gz", "*.deb")) {
+    for (String glob : List.of("*-jre.tar.gz", "*.deb")) {
       Path file = only(packages, glob);
       if (!Files.exists(folder.resolve(file.getFileName()))) {
         Files.createSymbolicLink(folder.resolve(file.getFileName()), file);
@@ -392,7 +409,7 @@ final class PackagesIT {
   }
 
   /** One folder with links to all other programs of the PATH. */
-  private static String pathWithoutMaven() throws IOException {
+  private static String pathWithoutMavenAndJava() throws IOException {
     Map<String, Path> programs = new HashMap<>();
     for (String folder : System.getenv("PATH").split(File.pathSeparator, -1)) {
       File[] files = new File(folder).listFiles();
@@ -401,6 +418,7 @@ final class PackagesIT {
       }
     }
     programs.remove("mvn");
+    programs.remove("java");
     Path bin = Files.createDirectory(temp.resolve("bin"));
     for (Path program : programs.values()) {
       Files.createSymbolicLink(bin.resolve(program.getFileName()), program);
@@ -418,7 +436,7 @@ final class PackagesIT {
   }
 
   private static List<Path> jars() throws IOException {
-    try (Stream<Path> files = Files.walk(unpacked)) {
+    try (Stream<Path> files = Files.walk(unpacked.resolve("lib"))) {
       return files.filter(file -> file.toString().endsWith(".jar")).toList();
     }
   }

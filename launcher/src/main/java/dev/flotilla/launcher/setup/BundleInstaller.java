@@ -1,0 +1,110 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.layout.LayoutFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Puts a bundle's files in place, and starts the machine's node and balancer. */
+record BundleInstaller(ServiceHost host, MachineBundle bundle) {
+  private static final String NAME_VARIABLE = "FLOTILLA_BALANCER_NAME=";
+
+  /**
+   * A running member of a cluster is not restarted, because the others may need it for a majority.
+   *
+   * @return the services that still run with an earlier cluster file
+   */
+  List<String> install(boolean behindNat, boolean newAuthority)
+      throws IOException, InterruptedException {
+    UserPrincipal user = host.serviceUser();
+    InstallChecks checks = new InstallChecks(host, bundle);
+    if (!behindNat) {
+      checks.requireOwnAddress();
+    }
+    checks.requireNoOtherData();
+    if (!newAuthority) {
+      checks.requireSameAuthority();
+    }
+    Map<String, Map<String, HostPort>> services = services();
+    List<String> running = new ArrayList<>();
+    for (var service : services.entrySet()) {
+      if (host.isActive(service.getKey())) {
+        running.add(service.getKey());
+      } else {
+        host.requireFree(service.getValue());
+      }
+    }
+    boolean isChanged =
+        !installed(MachineBundle.CLUSTER_FILE).equals(bundle.text(MachineBundle.CLUSTER_FILE));
+    boolean isMember = LayoutFile.read(host.path(bundle.machine().node().directory())).isPresent();
+    writeFiles(user);
+    for (String unit : services.keySet()) {
+      host.systemctl("enable", "--now", unit);
+      if (isChanged && !isMember && running.remove(unit)) {
+        host.systemctl("restart", unit);
+      }
+    }
+    for (var service : services.entrySet()) {
+      if (!running.contains(service.getKey())) {
+        for (HostPort address : service.getValue().values()) {
+          host.awaitListening(service.getKey(), address);
+        }
+      }
+    }
+    return isChanged ? running : List.of();
+  }
+
+  /** The addresses that each unit binds, by their keys in the cluster file. */
+  private Map<String, Map<String, HostPort>> services() {
+    ClusterMachine machine = bundle.machine();
+    Map<String, Map<String, HostPort>> services = new LinkedHashMap<>();
+    services.put("flotilla-node@" + machine.node().name(), bound(machine.nodeEndpoints()));
+    services.put("flotilla-balancer", bound(machine.balancer().ports()));
+    return services;
+  }
+
+  private static Map<String, HostPort> bound(Map<String, ClusterConfig.Endpoint> endpoints) {
+    Map<String, HostPort> bound = new TreeMap<>();
+    endpoints.forEach((key, endpoint) -> bound.put(key, endpoint.listen()));
+    return bound;
+  }
+
+  private void writeFiles(UserPrincipal user) throws IOException {
+    String variables = installed("balancer.env").replaceAll("(?m)^" + NAME_VARIABLE + ".*\\R?", "");
+    PrivateFile.write(
+        path("balancer.env"),
+        NAME_VARIABLE + bundle.machine().balancer().name() + "\n" + variables,
+        PrivateFile.SECRET);
+    if (bundle.text(MachineBundle.REVOKED).isEmpty()) {
+      Files.deleteIfExists(path(MachineBundle.REVOKED)); // it is an earlier authority's
+    }
+    for (String name : bundle.files().keySet()) {
+      if (name.endsWith(".key")) {
+        PrivateFile.write(
+            path(name),
+            bundle.text(name).getBytes(StandardCharsets.UTF_8),
+            PrivateFile.SECRET,
+            user);
+      } else {
+        PrivateFile.write(path(name), bundle.text(name), PrivateFile.PUBLIC);
+      }
+    }
+  }
+
+  private String installed(String name) throws IOException {
+    return Files.exists(path(name)) ? Files.readString(path(name)) : "";
+  }
+
+  private Path path(String name) {
+    return host.path(MachineBundle.DIRECTORY).resolve(name);
+  }
+}

@@ -1,0 +1,191 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.balancer.access.ClusterAccess;
+import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.client.meta.MetaStore;
+import dev.flotilla.control.balancers.BalancerRoster;
+import dev.flotilla.launcher.cluster.HttpProbe;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.KnownBalancers;
+import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.client.v1.KnownNode;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.layout.FileLayout;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+
+/**
+ * The steps that change the running cluster.
+ *
+ * @param commands builds the parser of another command, by its name
+ */
+record ClusterSteps(
+    SetupDirectory directory,
+    Terminal terminal,
+    BiFunction<Terminal, String, CommandLine> commands,
+    Poller poller) {
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
+  private static final long POLL_MILLIS = 250;
+  private static final String CHECK_MACHINES =
+      "Check that each machine has its bundle from this directory, and that no firewall blocks its ports. Then repeat the command.";
+
+  /**
+   * Until access control is on, balancers admit only holders of certificates, so the cluster is
+   * never open.
+   *
+   * @return the valid tokens, by user
+   */
+  Map<String, String> initialise(FirstUsers users, Duration timeout)
+      throws IOException, InterruptedException {
+    ClusterConfig config = directory.config();
+    if (config.balancer().access() != null) {
+      throw NewCluster.refused(
+          "the users of this cluster are in the file of balancer.access.",
+          "Initialise it with: flotilla init");
+    }
+    boolean isRepeat = FirstUsers.NAMES.stream().map(users::tokenFile).anyMatch(Files::exists);
+    if (isRepeat) {
+      requireData(config, timeout);
+    }
+    try {
+      run("init", "--timeout", timeout.toString());
+    } catch (CommandFailure e) {
+      throw new CommandFailure(
+          e.exitCode(),
+          e.text(),
+          e.exitCode() == ExitCode.NO_QUORUM ? CHECK_MACHINES : e.advice(),
+          e);
+    }
+    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false);
+        MetaConnection meta =
+            new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
+        ClusterAccess access = new ClusterAccess(meta.store())) {
+      Map<String, String> tokens = users.create(change -> access.change(change).join());
+      awaitBalancers(meta.store(), ClusterMachine.all(config), isRepeat, timeout);
+      return tokens;
+    } catch (CompletionException e) {
+      throw CommandFailure.noQuorum(
+          "The users were not confirmed: " + (e.getCause() == null ? e : e.getCause()).getMessage(),
+          "See flotilla status. The command is safe to repeat.");
+    }
+  }
+
+  /**
+   * On nodes that have lost their disks, a repeat would found an empty cluster and replace the
+   * tokens.
+   */
+  private void requireData(ClusterConfig config, Duration timeout) throws InterruptedException {
+    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
+      if (!poller.until(
+          () -> NewCluster.isInitialised(config, cluster.fetchView()), timeout, POLL_MILLIS)) {
+        throw NewCluster.refused(
+            "this cluster was initialised before, but no node answers with its data.",
+            "Check that the nodes run with their disks mounted, or see flotilla restore. For an empty cluster, delete "
+                + directory.tls()
+                + "/*.token and repeat the command.");
+      }
+    }
+  }
+
+  /** A new cluster needs every balancer. Later one is enough, because a machine may be down. */
+  private void awaitBalancers(
+      MetaStore meta, List<ClusterMachine> machines, boolean isRepeat, Duration timeout)
+      throws InterruptedException {
+    int tolerated = isRepeat ? machines.size() - 1 : 0;
+    List<String> missing =
+        poller.poll(
+            () -> unready(machines, KnownBalancers.read(meta, ANSWER_TIMEOUT)),
+            names -> names.size() <= tolerated,
+            timeout,
+            POLL_MILLIS);
+    String problem = "these balancers are not ready: " + String.join(", ", missing) + ".";
+    if (missing.size() > tolerated) {
+      throw CommandFailure.noQuorum("The cluster is initialised, but " + problem, CHECK_MACHINES);
+    }
+    if (!missing.isEmpty()) {
+      terminal.problem("warning: " + problem);
+    }
+  }
+
+  private static List<String> unready(List<ClusterMachine> machines, BalancerRoster roster) {
+    List<String> ready =
+        roster.alive().stream()
+            .filter(balancer ->
+                balancer.getMastersList().stream()
+                    .allMatch(name -> roster.master(name).isPresent()))
+            .filter(balancer -> HttpProbe.isReady(balancer.getHttp()))
+            .map(balancer -> balancer.getName())
+            .toList();
+    return machines.stream()
+        .filter(machine -> !ready.contains(machine.balancer().name()))
+        .map(machine -> machine.balancer().name() + " (" + machine.address() + ")")
+        .toList();
+  }
+
+  void remove(ClusterMachine machine) throws IOException, InterruptedException {
+    ClusterConfig config = directory.config();
+    List<Integer> others =
+        ClusterMachine.all(config).stream()
+            .filter(other -> !other.equals(machine))
+            .map(other -> other.node().id())
+            .toList();
+    if (others.size() < ClusterFileText.VOTERS) {
+      throw NewCluster.refused(
+          "a cluster needs three machines.",
+          "First add the replacement, and install its bundle: flotilla setup add ADDRESS");
+    }
+    // A replacement that was installed a moment ago may not have registered yet.
+    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
+      poller.until(() -> registeredNodes(cluster).containsAll(others), JOIN_TIMEOUT, POLL_MILLIS);
+    }
+    // The balancer is first, because a running one is refused, and then nothing must have changed.
+    removeIfKnown("balancers", machine.balancer().name());
+    removeIfKnown("nodes", machine.node().name());
+  }
+
+  private static List<Integer> registeredNodes(ClusterConnection cluster) {
+    var _ = cluster.fetchView(); // also refreshes the layout
+    return cluster.layoutMessage().getNodesList().stream()
+        .filter(node -> !node.getRemoved())
+        .map(KnownNode::getId)
+        .toList();
+  }
+
+  /** The cluster does not know a process whose bundle was never installed. */
+  private void removeIfKnown(String kind, String name) throws InterruptedException {
+    try {
+      run(kind, "remove", name);
+    } catch (CommandFailure e) {
+      if (e.exitCode() != ExitCode.NOT_FOUND) {
+        throw e;
+      }
+    }
+  }
+
+  /** Runs another command for this cluster, and throws its failure instead of printing it. */
+  private void run(String... words) throws InterruptedException {
+    String[] arguments =
+        Stream.concat(Stream.of(words), Stream.of("--cluster", directory.file().toString()))
+            .toArray(String[]::new);
+    try {
+      new CommandLine.RunLast().execute(commands.apply(terminal, words[0]).parseArgs(arguments));
+    } catch (CommandLine.ExecutionException e) {
+      if (e.getCause() instanceof InterruptedException interrupted) {
+        throw interrupted;
+      }
+      throw e.getCause() instanceof RuntimeException failure ? failure : e;
+    }
+  }
+}

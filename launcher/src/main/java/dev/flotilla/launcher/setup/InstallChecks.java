@@ -1,0 +1,113 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.tls.Pem;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CRL;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509CRLEntry;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Refuses a bundle that is for another machine or cluster, or older than the installed one. */
+record InstallChecks(ServiceHost host, MachineBundle bundle) {
+  private static final String IDENTITY = "IDENTITY";
+
+  void requireOwnAddress() throws IOException {
+    if (host.hasAddress(bundle.machine().address())) {
+      return;
+    }
+    throw NewCluster.refused(
+        "this bundle is for %s, which is not an address of this machine."
+            .formatted(bundle.machine().address()),
+        "Install the bundle that is named after this machine's address. If a router translates that address, see --behind-nat.");
+  }
+
+  void requireNoOtherData() throws IOException {
+    Path data = host.path(bundle.config().directory());
+    if (!Files.isDirectory(data)) {
+      return;
+    }
+    List<String> expected =
+        List.of("cluster " + bundle.config().clusterId(), "node " + bundle.machine().node().id());
+    try (DirectoryStream<Path> nodes =
+        Files.newDirectoryStream(data, node -> Files.exists(node.resolve(IDENTITY)))) {
+      for (Path node : nodes) {
+        List<String> found =
+            Files.readAllLines(node.resolve(IDENTITY), StandardCharsets.ISO_8859_1).stream()
+                .filter(line -> line.matches("(cluster|node) .*"))
+                .toList();
+        if (!found.equals(expected)) {
+          throw NewCluster.refused(
+              "%s has the data of %s, but this bundle is for %s."
+                  .formatted(node, String.join(", ", found), String.join(", ", expected)),
+              "If that node is no longer needed, disable and stop its services, and move its directory out of "
+                  + data
+                  + ".");
+        }
+      }
+    }
+  }
+
+  /** Two clusters may have the same name, so only the certificate authority tells them apart. */
+  void requireSameAuthority() throws IOException {
+    Path authorities = installed(MachineBundle.AUTHORITIES);
+    if (Stream.of(
+            authorities,
+            installed(MachineBundle.CLUSTER_FILE),
+            host.path(bundle.machine().node().directory()).resolve(IDENTITY))
+        .noneMatch(Files::exists)) {
+      return;
+    }
+    try {
+      CertificateFactory factory = CertificateFactory.getInstance("X.509");
+      if (!Files.exists(authorities)
+          || Collections.disjoint(
+              Pem.certificates(authorities),
+              factory.generateCertificates(bundled(MachineBundle.AUTHORITIES)))) {
+        throw NewCluster.refused(
+            "this machine has the settings or data of a cluster that does not use this bundle's certificate authority.",
+            "Use a bundle from that cluster's directory. If that directory is lost, see --new-authority.");
+      }
+      Path revoked = installed(MachineBundle.REVOKED);
+      if (Files.exists(revoked)
+          && !serials(factory.generateCRLs(bundled(MachineBundle.REVOKED)))
+              .containsAll(serials(Pem.revocationLists(revoked)))) {
+        throw NewCluster.refused(
+            "this bundle is outdated, and would make revoked certificates valid again.",
+            "Write a current one with: flotilla setup create");
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IOException("the bundle's certificates cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  private static Set<BigInteger> serials(Collection<? extends CRL> lists) {
+    return lists.stream()
+        .flatMap(list -> Stream.ofNullable(((X509CRL) list).getRevokedCertificates()))
+        .flatMap(Set::stream)
+        .map(X509CRLEntry::getSerialNumber)
+        .collect(Collectors.toSet());
+  }
+
+  private Path installed(String name) {
+    return host.path(MachineBundle.DIRECTORY).resolve(name);
+  }
+
+  private InputStream bundled(String name) {
+    return new ByteArrayInputStream(bundle.text(name).getBytes(StandardCharsets.UTF_8));
+  }
+}

@@ -1,0 +1,63 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.server.config.HostPort;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * A machine's IP address or host name.
+ *
+ * @param host in canonical form, so that two spellings of one address are equal
+ */
+record MachineAddress(String host) {
+  private static final Pattern HOST_NAME =
+      Pattern.compile("(?=.{1,200}$)([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)*[a-z]([a-z0-9-]*[a-z0-9])?");
+
+  MachineAddress {
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+    host = literal == null ? host.toLowerCase(Locale.ROOT) : NetUtil.toAddressString(literal);
+  }
+
+  /** Checks an argument without resolving it, because a name may not be in DNS yet. */
+  static MachineAddress parse(String text) {
+    MachineAddress address = new MachineAddress(text);
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address.host);
+    if (literal == null && !HOST_NAME.matcher(address.host).matches()) {
+      throw CommandFailure.usage(
+          "Expected an IP address or a host name, found " + text + ".",
+          "Give it without a user or a port. You can change the ports in the cluster file.");
+    }
+    if (literal == null ? address.host.equals("localhost") : !isRoutable(literal)) {
+      throw CommandFailure.usage(
+          "Other machines cannot reach " + text + ".",
+          "Give each machine's address in your network. For a local cluster, run: flotilla up");
+    }
+    return address;
+  }
+
+  private static boolean isRoutable(InetAddress address) {
+    return !address.isLoopbackAddress()
+        && !address.isAnyLocalAddress()
+        && !address.isLinkLocalAddress()
+        && !address.isMulticastAddress();
+  }
+
+  /**
+   * An address for the cluster file. With a host name the process listens on all interfaces,
+   * because Debian resolves a machine's own name to the loopback address 127.0.1.1.
+   */
+  String endpoint(int port) {
+    HostPort advertised = new HostPort(host, port);
+    return HOST_NAME.matcher(host).matches()
+        ? "{listen: \"%s\", advertise: \"%s\"}".formatted(new HostPort("0.0.0.0", port), advertised)
+        : "\"" + advertised + "\"";
+  }
+
+  @Override
+  public String toString() {
+    return host;
+  }
+}

@@ -1,0 +1,125 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.launcher.certs.CertificateNames;
+import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.text.TextFile;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipException;
+import java.util.zip.ZipInputStream;
+import java.util.zip.ZipOutputStream;
+
+/**
+ * All that one machine needs in {@code /etc/flotilla}, as a ZIP file. It has no key of another
+ * machine, of the admin or of the certificate authority.
+ *
+ * @param files their contents, by their paths below that directory
+ */
+record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, String> files) {
+  static final Path DIRECTORY = Path.of("/etc/flotilla");
+  static final String CLUSTER_FILE = "cluster.yaml";
+  static final String AUTHORITIES = "tls/ca.crt";
+  static final String REVOKED = "tls/ca.crl";
+
+  private static final int MAX_FILES = 7;
+  private static final int MAX_FILE_BYTES = 1 << 20;
+
+  /** Collects the files from the operator's directory. */
+  static MachineBundle of(Path clusterFile, ClusterConfig config, ClusterMachine machine)
+      throws IOException {
+    Map<String, String> files = new LinkedHashMap<>();
+    for (String name : names(config, machine, Files.exists(clusterFile.resolveSibling(REVOKED)))) {
+      files.put(
+          name,
+          TextFile.read(
+              name.equals(CLUSTER_FILE) ? clusterFile : clusterFile.resolveSibling(name)));
+    }
+    return new MachineBundle(config, machine, files);
+  }
+
+  /**
+   * The files in the order of installation. The authority is first, so that a repeat recognizes an
+   * interrupted installation. The cluster file is last, because no service starts without it.
+   */
+  private static List<String> names(
+      ClusterConfig config, ClusterMachine machine, boolean hasRevoked) {
+    List<String> names = new ArrayList<>(List.of(AUTHORITIES));
+    if (hasRevoked) {
+      names.add(REVOKED);
+    }
+    for (CertificateNames holder : machine.certificates(config)) {
+      names.add("tls/" + holder.file() + ".key");
+      names.add("tls/" + holder.file() + ".crt");
+    }
+    names.add(CLUSTER_FILE);
+    return names;
+  }
+
+  /** A file's content; empty if the bundle lacks it. */
+  String text(String name) {
+    return files.getOrDefault(name, "");
+  }
+
+  byte[] toZip() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (ZipOutputStream zip = new ZipOutputStream(bytes)) {
+      for (String name : files.keySet()) {
+        ZipEntry entry = new ZipEntry(name);
+        entry.setTime(0); // the same files give the same bundle
+        zip.putNextEntry(entry);
+        zip.write(text(name).getBytes(StandardCharsets.UTF_8));
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  /**
+   * @throws CommandFailure unless the input has exactly the files of one machine
+   */
+  static MachineBundle read(InputStream in) throws IOException {
+    Map<String, String> files = new LinkedHashMap<>();
+    try (ZipInputStream zip = new ZipInputStream(in)) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        String text = new String(zip.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8);
+        if (zip.read() >= 0
+            || files.put(entry.getName(), text) != null
+            || files.size() > MAX_FILES) {
+          throw damaged();
+        }
+      }
+    } catch (ZipException | EOFException | IllegalArgumentException e) {
+      throw damaged();
+    }
+    String text = files.get(CLUSTER_FILE);
+    if (text == null) {
+      throw damaged();
+    }
+    ClusterConfig config = ClusterYaml.parse(CLUSTER_FILE, text, DIRECTORY, Overrides.none());
+    return ClusterMachine.all(config).stream()
+        .filter(machine ->
+            names(config, machine, files.containsKey(REVOKED)).equals(List.copyOf(files.keySet())))
+        .map(machine -> new MachineBundle(config, machine, files))
+        .findFirst()
+        .orElseThrow(MachineBundle::damaged);
+  }
+
+  private static CommandFailure damaged() {
+    return NewCluster.refused(
+        "this is not a bundle, or it is damaged.",
+        "Copy it again from the directory bundles, which flotilla setup create writes.");
+  }
+}

@@ -1,0 +1,44 @@
+package dev.flotilla.launcher.setup;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces a file atomically and durably. Nobody else can read it while it is written. */
+final class PrivateFile {
+  static final String SECRET = "rw-------";
+  static final String PUBLIC = "rw-r--r--";
+
+  private PrivateFile() {}
+
+  static void write(Path file, String text, String permissions) throws IOException {
+    write(file, text.getBytes(StandardCharsets.UTF_8), permissions, null);
+  }
+
+  /**
+   * @param owner null = the current user
+   */
+  static void write(Path file, byte[] content, String permissions, @Nullable UserPrincipal owner)
+      throws IOException {
+    Path next = file.resolveSibling(file.getFileName() + ".next");
+    Files.deleteIfExists(next);
+    Files.createFile(
+        next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(SECRET)));
+    Files.write(next, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+    Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(permissions));
+    if (owner != null) {
+      Files.setOwner(next, owner);
+    }
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
+      directory.force(true);
+    }
+  }
+}

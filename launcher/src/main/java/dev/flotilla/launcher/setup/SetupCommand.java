@@ -1,0 +1,278 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.exit.ExitCode;
+import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OutputOption;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.TextFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code flotilla setup}: the arguments and the output of each step. */
+@Command(
+    name = "setup",
+    synopsisSubcommandLabel = "COMMAND",
+    description = {
+      "Sets up a cluster of three or more machines, with TLS and tokens.",
+      "",
+      "Each machine runs a node and a balancer under systemd. Every step is safe to repeat.",
+      "docs/start/three-machines.md describes them."
+    },
+    footer = {
+      "  flotilla setup create 10.0.0.1 10.0.0.2 10.0.0.3     on your own machine",
+      "  flotilla setup install 10.0.0.1.zip                  on each machine, as root",
+      "  flotilla setup finish                                on your own machine"
+    })
+public final class SetupCommand implements Runnable {
+  private static final String ADDRESS = "The machine's IP address or host name.";
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  private final Terminal terminal;
+  private final BiFunction<Terminal, String, CommandLine> commands;
+
+  /**
+   * @param commands builds the parser of another command, by its name
+   */
+  public SetupCommand(Terminal terminal, BiFunction<Terminal, String, CommandLine> commands) {
+    this.terminal = terminal;
+    this.commands = commands;
+  }
+
+  @Override
+  public void run() {
+    throw new ParameterException(spec.commandLine(), "Which command?");
+  }
+
+  @Command(
+      name = "create",
+      description = {
+        "Writes the cluster file, the certificates, and a bundle for each machine.",
+        "A repeat keeps the cluster file, and writes the bundles from it again. It replaces only those",
+        "certificates that lack an address, are revoked, or expire within 30 days."
+      })
+  int create(
+      @Mixin SetupOptions options,
+      @Parameters(
+              paramLabel = "ADDRESS",
+              arity = "0..*",
+              split = ",",
+              description = "The machines' IP addresses or host names. A repeat needs none.")
+          @Nullable List<String> addresses,
+      @Option(
+              names = "--name",
+              paramLabel = "NAME",
+              description = "The cluster's name, which cannot change later. Default: production.")
+          @Nullable String name)
+      throws IOException {
+    SetupDirectory directory = options.directory();
+    directory.create(
+        name,
+        addresses == null ? List.of() : addresses.stream().map(MachineAddress::parse).toList());
+    return printBundles(
+        options,
+        directory.writeBundles(),
+        "Wrote the bundles of "
+            + directory.file()
+            + ". Keep that directory private, and back it up.",
+        "If the cluster is new, then run: flotilla setup finish --cluster " + directory.file());
+  }
+
+  @Command(
+      name = "install",
+      description = {
+        "Installs this machine's bundle, and starts its node and balancer. Run it as root.",
+        "It never changes data, and restarts no running member of an initialised cluster.",
+        "Exit code 78 if the bundle is damaged, or belongs to another machine or cluster."
+      })
+  int install(
+      @Parameters(
+              paramLabel = "BUNDLE",
+              description = "The bundle's file, or - for standard input.")
+          String file,
+      @Option(
+              names = "--behind-nat",
+              description =
+                  "Accepts a bundle for an address that this machine does not have. Its addresses in the cluster file then need listen and advertise.")
+          boolean behindNat,
+      @Option(
+              names = "--new-authority",
+              description =
+                  "Accepts a bundle of another certificate authority, after you have lost the directory with ca.key. The machine then accepts only peers that have it too.")
+          boolean newAuthority,
+      @Mixin OutputOption output)
+      throws IOException, InterruptedException {
+    MachineBundle bundle;
+    try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
+      bundle = MachineBundle.read(in);
+    } catch (IOException e) {
+      throw CommandFailure.failed("Cannot read " + file + ": " + TextFile.why(e) + ".", "", e);
+    }
+    List<String> outdated =
+        new BundleInstaller(new SystemdHost(), bundle).install(behindNat, newAuthority);
+    ClusterMachine machine = bundle.machine();
+    Map<String, @Nullable Object> document = document(machine);
+    document.put("awaitingRestart", outdated);
+    output.print(
+        terminal,
+        document,
+        "%s and %s of the cluster %s run on %s."
+            .formatted(
+                machine.node().name(),
+                machine.balancer().name(),
+                bundle.config().clusterId(),
+                machine.address()));
+    if (!outdated.isEmpty() && !output.json()) {
+      terminal.line(
+          "The cluster file has changed. New settings or addresses take effect when you restart "
+              + String.join(" and ", outdated)
+              + "; adding or removing a machine needs no restart.");
+    }
+    return ExitCode.DONE;
+  }
+
+  @Command(
+      name = "finish",
+      description = {
+        "Initialises the cluster, enables access control, and prints how to connect.",
+        "It creates the users root and app, whose tokens it writes to tls/root.token and tls/app.token.",
+        "A repeat issues a new token only if its file is missing. The first run needs all machines."
+      })
+  int finish(
+      @Mixin SetupOptions options,
+      @Option(
+              names = "--timeout",
+              paramLabel = "DURATION",
+              defaultValue = "1m",
+              converter = FlagValues.Wait.class,
+              description =
+                  "How long to wait for nodes, and then for balancers. Default: ${DEFAULT-VALUE}.")
+          Duration timeout)
+      throws IOException, InterruptedException {
+    SetupDirectory directory = options.directory();
+    FirstUsers users = new FirstUsers(directory.tls(), new SecureRandom());
+    Map<String, String> tokens = cluster(options).initialise(users, timeout);
+    ConnectionDetails details =
+        ConnectionDetails.of(directory.config(), directory.tls(), tokens.get(FirstUsers.APP));
+    options.output.print(
+        terminal,
+        details,
+        "Access control is on. An application connects with:",
+        "",
+        details.text(),
+        "To log in to the dashboard, use the token in " + users.tokenFile(AccessRules.ROOT) + ".",
+        "For further commands: export FLOTILLA_CLUSTER=" + directory.file());
+    for (String user : FirstUsers.NAMES) {
+      if (!tokens.containsKey(user)) {
+        terminal.problem(
+            "warning: the token in %s is no longer valid. For a new one, delete that file and repeat the command."
+                .formatted(users.tokenFile(user)));
+      }
+    }
+    return ExitCode.DONE;
+  }
+
+  @Command(name = "add", description = "Adds a machine to the cluster file, and writes its bundle.")
+  int add(
+      @Mixin SetupOptions options,
+      @Parameters(paramLabel = "ADDRESS", description = ADDRESS) String address)
+      throws IOException {
+    SetupDirectory directory = options.directory();
+    ClusterMachine machine = directory.add(MachineAddress.parse(address));
+    directory.writeBundles();
+    return printBundles(
+        options,
+        List.of(machine),
+        "%s is the machine of %s and %s."
+            .formatted(machine.address(), machine.node().name(), machine.balancer().name()),
+        "It then joins the cluster by itself.");
+  }
+
+  @Command(
+      name = "remove",
+      description = {
+        "Removes a machine from the cluster, and revokes its certificates. It may be dead.",
+        "Its replicas move to other machines first. If it still runs, stop its balancer beforehand."
+      })
+  int remove(
+      @Mixin SetupOptions options,
+      @Parameters(paramLabel = "ADDRESS", description = ADDRESS) String given)
+      throws IOException, InterruptedException {
+    SetupDirectory directory = options.directory();
+    MachineAddress address = MachineAddress.parse(given);
+    if (directory.node(address).isEmpty()) {
+      throw CommandFailure.notFound(
+          directory.file() + " has no machine with the address " + address + ".",
+          "See: flotilla nodes");
+    }
+    Optional<ClusterMachine> machine = directory.machine(address);
+    if (machine.isPresent()) {
+      cluster(options).remove(machine.get());
+      directory.remove(machine.get());
+    }
+    return printBundles(
+        options,
+        directory.writeBundles(),
+        address
+            + " is removed. The other machines refuse its certificates once they have their new bundles.",
+        "Also take its address out of your applications' settings.");
+  }
+
+  private ClusterSteps cluster(SetupOptions options) {
+    return new ClusterSteps(
+        options.directory(),
+        options.output.json() ? terminal.withoutText() : terminal,
+        commands,
+        Poller.SYSTEM);
+  }
+
+  private int printBundles(
+      SetupOptions options, List<ClusterMachine> machines, String done, String next) {
+    List<Object> documents = new ArrayList<>();
+    StringJoiner installs = new StringJoiner(System.lineSeparator()).add("To install:");
+    for (ClusterMachine machine : machines) {
+      String bundle = options.directory().bundle(machine).toString();
+      Map<String, @Nullable Object> document = document(machine);
+      document.put("bundle", bundle);
+      documents.add(document);
+      installs.add(
+          "  ssh root@%s flotilla setup install - < \"%s\"".formatted(machine.address(), bundle));
+    }
+    options.output.print(
+        terminal, Json.object("machines", documents), done, installs.toString(), next);
+    return ExitCode.DONE;
+  }
+
+  private static Map<String, @Nullable Object> document(ClusterMachine machine) {
+    return Json.object(
+        "address",
+        machine.address().host(),
+        "node",
+        machine.node().name(),
+        "balancer",
+        machine.balancer().name());
+  }
+}

@@ -1,0 +1,207 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateNames;
+import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ClusterDocument;
+import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.server.node.PrivateDirectory;
+import dev.flotilla.text.TextFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The operator's directory: the cluster file, and beside it {@code tls} and {@code bundles}. */
+final class SetupDirectory {
+  private static final String DEFAULT_NAME = "production";
+  private static final int MAX_MACHINES = 99;
+  private static final Duration CERTIFICATE_LIFETIME = Duration.ofDays(365);
+
+  private final Path file;
+  private final CertificateFolder certificates;
+  private final Clock clock;
+
+  SetupDirectory(Path clusterFile, Clock clock) {
+    this.file = clusterFile.toAbsolutePath().normalize();
+    this.certificates = new CertificateFolder(file.resolveSibling(ClusterConfig.Tls.DIRECTORY));
+    this.clock = clock;
+  }
+
+  Path file() {
+    return file;
+  }
+
+  Path tls() {
+    return certificates.path();
+  }
+
+  Path bundle(ClusterMachine machine) {
+    return bundles().resolve(machine.address() + ".zip");
+  }
+
+  private Path bundles() {
+    return file.resolveSibling("bundles");
+  }
+
+  /** Reads the file without the environment's overrides, which the machines would not have. */
+  ClusterConfig config() throws IOException {
+    if (!Files.exists(file)) {
+      throw CommandFailure.usage(
+          "There is no " + file + ".",
+          "Name your cluster file with --cluster. For a new cluster, run: flotilla setup create ADDRESS ADDRESS ADDRESS");
+    }
+    if (certificates.hasAuthority() && !Files.exists(tls().resolve("ca.key"))) {
+      throw NewCluster.refused(
+          tls() + " has no ca.key.",
+          "Run this command in the directory that flotilla setup create wrote.");
+    }
+    return parse(TextFile.read(file));
+  }
+
+  private ClusterConfig parse(String text) {
+    ClusterConfig config =
+        ClusterYaml.parse(file.toString(), text, file.resolveSibling(""), Overrides.none());
+    ClusterConfig.Tls tls = config.security().tls();
+    if (tls == null || !tls.directory().equals(tls()) || ClusterMachine.all(config).isEmpty()) {
+      throw NewCluster.refused(
+          file + " is not a cluster file of flotilla setup.",
+          "Such a file has the line \"tls: tls\", and a balancer b1 for the node n1, and so on.");
+    }
+    return config;
+  }
+
+  private void save(String text) throws IOException {
+    var _ = parse(text);
+    PrivateDirectory.create(file.resolveSibling(""));
+    PrivateFile.write(file, text, PrivateFile.PUBLIC);
+  }
+
+  /**
+   * Writes the cluster file. One that exists is never replaced, and must agree with the arguments.
+   */
+  void create(@Nullable String name, List<MachineAddress> addresses) throws IOException {
+    if (Set.copyOf(addresses).size() < addresses.size()) {
+      throw CommandFailure.usage("An address is given twice.", "Each machine needs its own.");
+    }
+    if (Files.exists(file) || addresses.isEmpty()) {
+      requireSame(name, addresses);
+    } else if (certificates.hasAuthority()) {
+      throw NewCluster.refused(
+          tls() + " has the certificates of an earlier cluster file.",
+          "Copy that file back from /etc/flotilla of a machine, or use an empty directory.");
+    } else if (addresses.size() < ClusterFileText.VOTERS || addresses.size() > MAX_MACHINES) {
+      throw CommandFailure.usage(
+          "Expected 3 to %s addresses, found %s.".formatted(MAX_MACHINES, addresses.size()),
+          "Writes need a majority, so two machines would stop when either fails. For one machine, run: flotilla up --single --expose --secure");
+    } else if (name != null && !ClusterDocument.isName(name)) {
+      throw CommandFailure.usage(
+          "--name: expected letters, digits, dots and dashes, found " + name + ".", "");
+    } else {
+      save(ClusterFileText.create(name == null ? DEFAULT_NAME : name, addresses));
+    }
+  }
+
+  private void requireSame(@Nullable String name, List<MachineAddress> addresses)
+      throws IOException {
+    ClusterConfig config = config();
+    List<MachineAddress> known =
+        ClusterMachine.all(config).stream().map(ClusterMachine::address).toList();
+    if ((name != null && !name.equals(config.clusterId()))
+        || (!addresses.isEmpty() && !Set.copyOf(known).equals(Set.copyOf(addresses)))) {
+      throw NewCluster.refused(
+          "%s already describes the cluster %s on %s.".formatted(file, config.clusterId(), known),
+          "To change its machines, use flotilla setup add and remove. To correct an address, edit that file and repeat this command. Another cluster needs another directory.");
+    }
+  }
+
+  Optional<ClusterMachine> machine(MachineAddress address) throws IOException {
+    return ClusterMachine.all(config()).stream()
+        .filter(machine -> machine.address().equals(address))
+        .findFirst();
+  }
+
+  /** The node at an address, even if its machine was removed. */
+  Optional<ClusterConfig.Node> node(MachineAddress address) throws IOException {
+    return config().nodes().stream()
+        .filter(node -> ClusterMachine.addressOf(node).equals(address))
+        .findFirst();
+  }
+
+  /** Adds a machine unless the file has it. The address of a removed machine keeps its number. */
+  ClusterMachine add(MachineAddress address) throws IOException {
+    if (machine(address).isEmpty()) {
+      ClusterConfig config = config();
+      ClusterMachine model = ClusterMachine.all(config).getLast();
+      Optional<ClusterConfig.Node> earlier = node(address);
+      int number = earlier.map(ClusterConfig.Node::id).orElse(config.nodes().getLast().id() + 1);
+      String text = TextFile.read(file);
+      if (earlier.isEmpty()) {
+        text = ClusterFileText.add(text, "nodes", "n" + number, address, model.nodeEndpoints());
+      }
+      save(
+          ClusterFileText.add(
+              text,
+              "balancers",
+              ClusterMachine.balancerName(number),
+              address,
+              model.balancer().ports()));
+    }
+    return machine(address).orElseThrow();
+  }
+
+  /** Revokes a machine's certificates, and takes its balancer out of the file. */
+  void remove(ClusterMachine machine) throws IOException {
+    String text =
+        ClusterFileText.remove(TextFile.read(file), "balancers", machine.balancer().name());
+    for (CertificateNames holder : machine.certificates(config())) {
+      if (certificates.issued().containsKey(holder.file())) {
+        certificates.revoke(holder.file(), clock.instant());
+        // Otherwise flotilla cert renew would issue a valid one again.
+        Files.deleteIfExists(tls().resolve(holder.file() + ".key"));
+        Files.delete(tls().resolve(holder.file() + ".crt"));
+      }
+    }
+    Files.deleteIfExists(bundle(machine));
+    save(text);
+  }
+
+  /** Writes every machine's bundle, after issuing the certificates that are missing or outdated. */
+  List<ClusterMachine> writeBundles() throws IOException {
+    ClusterConfig config = config();
+    List<ClusterMachine> machines = ClusterMachine.all(config);
+    List<CertificateNames> holders =
+        new ArrayList<>(List.of(CertificateNames.of(config, ProcessCredentials.ADMIN)));
+    machines.forEach(machine -> holders.addAll(machine.certificates(config)));
+    certificates.createMissing(config, holders, List.of(), CERTIFICATE_LIFETIME, clock.instant());
+    for (CertificateNames holder : holders) {
+      if (!certificates.isUsable(holder)) {
+        certificates.issue(
+            holder.file(),
+            holder.identity(),
+            holder.addresses(),
+            CERTIFICATE_LIFETIME,
+            clock.instant());
+      }
+    }
+    PrivateDirectory.create(bundles());
+    for (ClusterMachine machine : machines) {
+      PrivateFile.write(
+          bundle(machine),
+          MachineBundle.of(file, config, machine).toZip(),
+          PrivateFile.SECRET,
+          null);
+    }
+    return machines;
+  }
+}

@@ -1,0 +1,31 @@
+package dev.flotilla.launcher.setup;
+
+import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.launcher.options.OutputOption;
+import java.nio.file.Path;
+import java.time.Clock;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Options of the steps that run in the operator's directory. */
+final class SetupOptions {
+  @Option(
+      names = {"-c", "--cluster"},
+      paramLabel = "FILE",
+      defaultValue = "${env:FLOTILLA_CLUSTER}",
+      description = "The cluster file. Default: FLOTILLA_CLUSTER if set, else ./cluster.yaml.")
+  private @Nullable String given;
+
+  @Mixin OutputOption output = new OutputOption();
+
+  SetupDirectory directory() {
+    String file = given == null || given.isEmpty() ? MachineBundle.CLUSTER_FILE : given;
+    if (!file.matches(".*\\.ya?ml")) {
+      throw CommandFailure.usage(
+          "Expected a cluster file such as shop/cluster.yaml, found " + file + ".",
+          "Name it with --cluster.");
+    }
+    return new SetupDirectory(Path.of(file), Clock.systemUTC());
+  }
+}

@@ -1,0 +1,42 @@
+package dev.flotilla.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which Java the start script takes. */
+final class StartScriptJavaTest {
+  @TempDir private Path home;
+
+  @Test
+  void theUsersJavaWinsOverThePackagesRuntimeUnlessItIsTooOld() throws Exception {
+    InstalledScript script = InstalledScript.in(home);
+    for (String java : List.of("runtime", "chosen", ".")) {
+      script.program(java + "/bin/java", "#!/bin/sh\necho " + java + "\n");
+      script.file(java + "/release", "JAVA_VERSION=\"25\"\n");
+    }
+    Map<String, String> unset = Map.of("JAVA_HOME", "");
+    assertThat(script.start(Map.of("JAVA_HOME", home + "/chosen")).lines())
+        .containsExactly("chosen");
+    assertThat(script.start(unset).lines()).as("the one on the PATH").containsExactly(".");
+
+    script.file("release", "JAVA_VERSION=\"17\"\n");
+    assertThat(script.start(unset).lines()).containsExactly("runtime");
+  }
+
+  @Test
+  void aCheckoutWithoutACompilerSaysHowToGetAJdk() throws Exception {
+    InstalledScript script = InstalledScript.in(home);
+    Files.delete(home.resolve("lib"));
+    script.file("launcher/build.sh", Files.readString(Path.of("build.sh")));
+
+    InstalledScript.Started started = script.start(Map.of(), "up");
+    assertThat(started.exitCode()).isEqualTo(78);
+    assertThat(started.lines()).singleElement().asString().contains("needs a JDK 25", "JAVA_HOME");
+  }
+}

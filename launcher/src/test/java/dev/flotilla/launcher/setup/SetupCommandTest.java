@@ -1,0 +1,171 @@
+package dev.flotilla.launcher.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.tls.Pem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The steps that need no running cluster. {@code ThreeMachinesIT} runs all of them. */
+final class SetupCommandTest {
+  private static final String CREATE = "create 10.0.0.1 10.0.0.2 10.0.0.3";
+
+  @TempDir private Path folder;
+
+  private Path file() {
+    return folder.resolve("cluster.yaml");
+  }
+
+  private String setup(int exitCode, String arguments) {
+    CommandRun run = new CommandRun();
+    List<String> words = new ArrayList<>(List.of(("setup " + arguments).split(" ")));
+    words.addAll(List.of("--cluster", file().toString()));
+    assertThat(run.run(words.toArray(String[]::new))).as(run::err).isEqualTo(exitCode);
+    return run.out() + run.err();
+  }
+
+  private MachineBundle bundle(String address) throws IOException {
+    return MachineBundle.read(Files.newInputStream(folder.resolve("bundles/" + address + ".zip")));
+  }
+
+  private void edit(String regex, String replacement) throws IOException {
+    Files.writeString(file(), Files.readString(file()).replaceAll(regex, replacement));
+  }
+
+  @Test
+  void aBundleHasOnlyItsMachinesKeysAndARepeatChangesNothing() throws IOException {
+    setup(0, CREATE);
+    MachineBundle bundle = bundle("10.0.0.2");
+    assertThat(bundle.files())
+        .containsOnlyKeys(
+            "cluster.yaml",
+            "tls/ca.crt",
+            "tls/n2.crt",
+            "tls/n2.key",
+            "tls/balancer-b2.crt",
+            "tls/balancer-b2.key");
+    assertThat(bundle.machine().balancer().ports()).containsKeys("redis", "redis-sentinel");
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(folder.resolve("bundles/10.0.0.2.zip"))))
+        .isEqualTo("rw-------");
+
+    for (String repeat :
+        List.of(CREATE, "create", "create 10.0.0.3,10.0.0.1,10.0.0.2", "add 10.0.0.2")) {
+      setup(0, repeat);
+      assertThat(bundle("10.0.0.2").files()).isEqualTo(bundle.files());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          create                            | flotilla setup create ADDRESS
+          finish                            | There is no
+          add db4                           | There is no
+          create db1 db2                    | two machines would stop
+          create db1 db2 DB1                | given twice
+          create fd00::1 [fd00:0::1] db3    | given twice
+          create db1 db2 root@db3           | without a user or a port
+          create db1 db2 10.0.0.3:7001      | without a user or a port
+          create db1 db2 10.0.0.300         | found 10.0.0.300
+          create db1 db2 ../db3             | found ../db3
+          create db1 db2 localhost          | cannot reach
+          create db1 db2 127.0.0.2          | cannot reach
+          create db1 db2 0.0.0.0            | cannot reach
+          create db1 db2 fe80::1            | cannot reach
+          create db1 db2 db3 --name my/shop | --name
+          """)
+  void wrongArgumentsWriteNothing(String arguments, String message) {
+    assertThat(setup(2, arguments)).contains(message);
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void anEarlierClusterIsNeverOverwritten() throws IOException {
+    setup(0, CREATE);
+    String before = Files.readString(file());
+    assertThat(setup(78, "create 10.0.0.1 10.0.0.2 10.0.0.4")).contains("setup add");
+    assertThat(setup(78, CREATE + " --name other")).contains("the cluster production");
+    assertThat(setup(78, "remove 10.0.0.3")).contains("First add the replacement");
+    assertThat(setup(3, "remove 10.0.0.4")).contains("has no machine");
+    Files.delete(folder.resolve("tls/ca.key"));
+    assertThat(setup(78, "add 10.0.0.4")).contains("no ca.key");
+    assertThat(file()).hasContent(before);
+
+    Files.delete(file());
+    assertThat(setup(78, CREATE)).contains("an earlier cluster file");
+  }
+
+  @Test
+  void aCorrectedAddressGetsNewCertificates() throws IOException {
+    setup(0, CREATE);
+    String key = bundle("10.0.0.1").text("tls/n1.key");
+    edit("10.0.0.3", "10.0.0.33");
+    setup(0, "create");
+
+    assertThat(bundle("10.0.0.1").text("tls/n1.key")).isEqualTo(key);
+    assertThat(bundle("10.0.0.33").machine().node().name()).isEqualTo("n3");
+    for (String name : List.of("tls/n3.crt", "tls/balancer-b3.crt")) {
+      assertThat(CertificateFolder.addresses(Pem.certificates(folder.resolve(name)).getFirst()))
+          .contains("10.0.0.33");
+    }
+  }
+
+  @Test
+  void machinesMayHaveHostNamesAndIpv6Addresses() throws IOException {
+    setup(0, "create DB1.example.com [FD00:0::2] db3 db4 db5 db6 db7 --name 007");
+    ClusterConfig.Endpoint named = bundle("db1.example.com").machine().node().grpc();
+    assertThat(named.advertise()).hasToString("db1.example.com:7001");
+    assertThat(named.listen().isWildcard()).isTrue();
+    MachineBundle second = bundle("fd00::2");
+    assertThat(second.machine().node().grpc().listen()).hasToString("[fd00::2]:7001");
+    assertThat(second.config().clusterId()).isEqualTo("007");
+    assertThat(second.config().groupNamed("g2").nodes()).containsExactly(4, 5, 6);
+
+    setup(0, "add fd00::2");
+    assertThat(bundle("fd00::2").files()).isEqualTo(second.files());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "  ", "    "})
+  void addingAndRemovingKeepTheOperatorsEdits(String indent) throws IOException {
+    setup(0, CREATE);
+    edit(":6379", ":6380");
+    edit("    etcd: .*", "# no etcd");
+    edit("(?m)^  ", indent);
+    edit("\\z", "\n# Ours.\ntimings:\n  heartbeat: 60ms");
+    setup(0, "add db4");
+    MachineBundle added = bundle("db4");
+    assertThat(added.machine().balancer().ports()).doesNotContainKey("etcd");
+    assertThat(added.text("cluster.yaml"))
+        .contains("db4:6380", "\n# Ours.\ntimings:\n  heartbeat: 60ms");
+
+    MachineBundle removed = bundle("10.0.0.3");
+    new SetupDirectory(file(), Clock.systemUTC()).remove(removed.machine());
+    setup(0, "remove 10.0.0.3");
+    assertThat(folder.resolve("bundles/10.0.0.3.zip")).doesNotExist();
+    assertThat(bundle("db4").files()).containsKey("tls/ca.crl");
+    assertThat(bundle("db4").config().balancers())
+        .extracting(ClusterConfig.NamedBalancer::name)
+        .containsExactly("b1", "b2", "b4");
+
+    assertThat(setup(0, "add 10.0.0.3")).contains("n3 and b3");
+    assertThat(bundle("10.0.0.3").text("tls/n3.key")).isNotEqualTo(removed.text("tls/n3.key"));
+  }
+}
