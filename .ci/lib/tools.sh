@@ -20,6 +20,7 @@ has_tool() {
   browser) on_path chromium chromedriver ;;
   etcd) on_path etcd etcdctl openssl curl && /usr/bin/python3 -c 'import etcd3' 2>/dev/null ;;
   redis) on_path redis-server redis-cli ;;
+  redis-8) [[ -x "$REDIS_8_SERVER" ]] ;;
   valkey) [[ -x "$VALKEY_SERVER" ]] ;;
   redis-libraries)
     on_path node && cmp -s "$NODE_PACKAGES" "$REDIS_LIBRARIES/installed.json" && /usr/bin/python3 -c 'import redis' 2>/dev/null
@@ -54,6 +55,7 @@ install_tool() {
   browser) install_packages chromium chromium-driver ;;
   etcd) install_packages etcd-client etcd-server openssl curl python3-etcd3 ;;
   redis) install_redis ;;
+  redis-8) install_from_conda redis-8 'redis-server=8.8' ;;
   valkey) install_from_conda valkey 'valkey-server=9.1' ;;
   redis-libraries) install_redis_libraries ;;
   laravel) install_packages php-cli php-redis php-illuminate-queue php-illuminate-redis ;;
@@ -91,6 +93,7 @@ readonly CALLER_JARS=system-tests/src/test/resources/redis/faults/jars.xml
 export REDIS_CALLERS=${REDIS_CALLERS:-$CACHE/redis-callers}
 export REDIS_PY_7=${REDIS_PY_7:-$CACHE/redis-py-7}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
+export REDIS_8_SERVER=${REDIS_8_SERVER:-$CACHE/redis-8/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CACHE/valkey/bin/valkey-server}
 export SEAWEEDFS=${SEAWEEDFS:-$CACHE/seaweedfs/bin/weed}
 export REDIS_LIBRARIES=${REDIS_LIBRARIES:-$CACHE/redis-libraries}

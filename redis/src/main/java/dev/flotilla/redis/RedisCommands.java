@@ -20,6 +20,7 @@ import dev.flotilla.redis.stream.StreamCommands;
 import dev.flotilla.redis.string.BitCommands;
 import dev.flotilla.redis.string.BitOperations;
 import dev.flotilla.redis.string.CommonSubsequence;
+import dev.flotilla.redis.string.ConditionalWrites;
 import dev.flotilla.redis.string.StringCommands;
 import dev.flotilla.redis.zset.ZSetCommands;
 
@@ -32,6 +33,7 @@ public final class RedisCommands {
     CommandTable.Builder table = CommandTable.builder();
     // Strings and keys
     StringCommands.register(table);
+    ConditionalWrites.register(table);
     BitCommands.register(table);
     BitOperations.register(table);
     CommonSubsequence.register(table);

@@ -107,7 +107,7 @@ final class ClientCommands {
         OF_OTHERS);
     local.addWaiting(
         "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
-            + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)]",
+            + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",
         -3,
         "Closes connections of this balancer.",
         this::kill,
@@ -298,7 +298,7 @@ final class ClientCommands {
         .thenApply(killed -> killed == 0 ? Reply.error("ERR No such client") : Reply.OK);
   }
 
-  private static Predicate<RedisClient> filter(RedisClient caller, List<ByteString> words) {
+  private Predicate<RedisClient> filter(RedisClient caller, List<ByteString> words) {
     if (words.size() % 2 != 0) {
       throw Errors.syntax();
     }
@@ -313,14 +313,21 @@ final class ClientCommands {
     return client -> filters.values().stream().allMatch(filter -> filter.test(client));
   }
 
-  private static Predicate<RedisClient> filter(
-      RedisClient caller, String option, ByteString value) {
+  private Predicate<RedisClient> filter(RedisClient caller, String option, ByteString value) {
     String text = value.toStringUtf8();
     return switch (option) {
       case "ID" -> {
         long id =
             Arguments.integer(value, 1, Long.MAX_VALUE, "ERR client-id should be greater than 0");
         yield client -> client.id == id;
+      }
+      case "MAXAGE" -> {
+        long seconds = Arguments.integer(value, "ERR maxage is not an integer or out of range");
+        if (seconds <= 0) {
+          throw new CommandError("ERR maxage should be greater than 0");
+        }
+        long now = clients.host().nanoTime();
+        yield client -> TimeUnit.NANOSECONDS.toSeconds(now - client.connectedNanos) >= seconds;
       }
       case "TYPE" -> ofType(value);
       case "ADDR" -> client -> client.address().equals(text);

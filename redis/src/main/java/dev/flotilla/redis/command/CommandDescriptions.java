@@ -107,7 +107,7 @@ final class CommandDescriptions {
     return keySpec(
         flags,
         index(keys.index()),
-        search("keynum", map("keynumidx", 0, "firstkey", 1, "keystep", 1)));
+        search("keynum", map("keynumidx", 0, "firstkey", 1, "keystep", keys.step())));
   }
 
   private static Reply keySpec(Reply flags, Reply begin, Reply find) {

@@ -30,12 +30,12 @@ public sealed interface KeyPositions {
 
   /** The number of keys is at this index, and they follow it, as in EVAL. */
   static KeyPositions counted(int index) {
-    return new Counted(index);
+    return new Counted(index, 1);
   }
 
   /** A destination, and then counted keys, as in ZUNIONSTORE. */
   static KeyPositions firstAndCounted(int index) {
-    return new FirstAndCounted(new Counted(index));
+    return new FirstAndCounted(new Counted(index, 1));
   }
 
   /** Keys at fixed places. A negative {@code last} counts from the end. */
@@ -63,15 +63,17 @@ public sealed interface KeyPositions {
     }
   }
 
-  /** See {@link #counted}. */
-  record Counted(int index) implements KeyPositions {
+  /** See {@link #counted}. The step is 2 where a value follows each key, as in MSETEX. */
+  record Counted(int index, int step) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       long count = index < arguments.size() ? Integers.parse(arguments.get(index)).orElse(0) : 0;
-      if (count <= 0 || count >= arguments.size() - index) {
+      if (count <= 0 || count > (arguments.size() - index - 1) / step) {
         return List.of();
       }
-      return arguments.subList(index + 1, index + 1 + (int) count);
+      return step == 1
+          ? arguments.subList(index + 1, index + 1 + (int) count)
+          : new Range(index + 1, index + step * (int) count, step).keys(arguments);
     }
   }
 

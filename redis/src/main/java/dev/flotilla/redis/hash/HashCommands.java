@@ -145,7 +145,7 @@ public final class HashCommands {
             HashCommands::hrandfield,
             READONLY)
         .add(
-            "HSCAN key cursor [MATCH pattern] [COUNT count]",
+            "HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
             -3,
             FIRST,
             "Returns the next fields and their values.",

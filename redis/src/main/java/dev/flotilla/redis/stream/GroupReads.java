@@ -86,11 +86,12 @@ final class GroupReads {
 
   /** The highest id means the same as {@code >}, as in Redis. */
   private static Id parseAfter(ByteString argument) {
-    if (StreamIds.is(argument, '$')) {
+    if (StreamIds.is(argument, '$') || StreamIds.is(argument, '+')) {
       throw new CommandError(
-          "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history"
-              + " of this consumer by specifying a proper ID, or use the > ID to get new messages."
-              + " The $ ID would just return an empty result set.");
+          ("ERR The %1$s ID is meaningless in the context of XREADGROUP: you want to read the history"
+                  + " of this consumer by specifying a proper ID, or use the > ID to get new messages."
+                  + " The %1$s ID would just return an empty result set.")
+              .formatted(argument.toStringUtf8()));
     }
     return StreamIds.is(argument, '>') ? Id.MAX : StreamIds.parse(argument, 0);
   }

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * values as {@link PackedStrings}.
  */
 public final class StreamCommands {
-  private static final String TRIMMING = "(MAXLEN | MINID) [= | ~] threshold [LIMIT count]";
+  private static final String TRIMMING =
+      "(MAXLEN | MINID) [= | ~] threshold [LIMIT count] " + GroupReferences.SYNTAX;
   private static final ByteString ANY_SEQUENCE = ByteString.copyFromUtf8("-*");
 
   private StreamCommands() {}
@@ -55,15 +56,6 @@ public final class StreamCommands {
             WRITE,
             notifies(KeyEvent.XTRIM))
         .add(
-            "XDEL key id [id ...]",
-            -3,
-            FIRST,
-            "Removes entries.",
-            StreamCommands::xdel,
-            WRITE,
-            notifies(KeyEvent.XDEL),
-            FAST)
-        .add(
             "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
             -3,
             FIRST,
@@ -73,6 +65,7 @@ public final class StreamCommands {
             alwaysNotifies(KeyEvent.XSETID),
             DENYOOM,
             FAST);
+    EntryDeletions.register(table);
     StreamReads.register(table);
     StreamInfo.register(table);
     ConsumerGroupCommands.register(table);
@@ -165,28 +158,6 @@ public final class StreamCommands {
     TreeStream stream = TreeStream.open(context, arguments.get(1));
     long removed = trimming.apply(stream, StreamHeader.decode(stream.header()).entriesAdded());
     stream.save();
-    return Reply.integer(removed);
-  }
-
-  private static Reply xdel(CommandContext context, List<ByteString> arguments) {
-    TreeStream stream = TreeStream.open(context, arguments.get(1));
-    if (!stream.exists()) {
-      return Reply.ZERO;
-    }
-    StreamHeader header = StreamHeader.decode(stream.header());
-    Id highest = header.maxDeletedId();
-    long removed = 0;
-    for (ByteString argument : arguments.subList(2, arguments.size())) {
-      Id id = StreamIds.parse(argument, 0);
-      if (stream.remove(id)) {
-        removed++;
-        highest = id.compareTo(highest) > 0 ? id : highest;
-      }
-    }
-    if (removed > 0) {
-      stream.header(new StreamHeader(header.lastId(), header.entriesAdded(), highest).encode());
-      stream.save();
-    }
     return Reply.integer(removed);
   }
 

@@ -50,7 +50,7 @@ final class StreamReads {
             "XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
             -4,
             STREAMS,
-            "Returns the entries after the given ids, and may wait for one.",
+            "Returns the entries after the given ids, or the last entry for `+`, and may wait for one.",
             StreamReads::xread,
             READONLY,
             new CommandTrait.WaitsFor(KeyType.STREAM));
@@ -98,8 +98,12 @@ final class StreamReads {
       Id last = StreamHeader.decode(stream == null ? ByteString.EMPTY : stream.header()).lastId();
       Id after = parseAfter(options.ids().get(i), last);
       again.add(ByteString.copyFromUtf8(after.toString()));
-      if (stream != null && after.compareTo(last) < 0) {
-        List<TreeStream.Item> items = between(stream, after.next(), Id.MAX, count, false);
+      boolean wantsLast = StreamIds.is(options.ids().get(i), '+');
+      if (stream != null && (wantsLast || after.compareTo(last) < 0)) {
+        List<TreeStream.Item> items =
+            wantsLast
+                ? between(stream, Id.MIN, Id.MAX, 1, true)
+                : between(stream, after.next(), Id.MAX, count, false);
         if (!items.isEmpty()) {
           news.add(key, news.entries(items));
         }
@@ -119,6 +123,8 @@ final class StreamReads {
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group>"
               + " <consumer> option.");
     }
-    return StreamIds.is(argument, '$') ? last : StreamIds.parse(argument, 0);
+    return StreamIds.is(argument, '$') || StreamIds.is(argument, '+')
+        ? last
+        : StreamIds.parse(argument, 0);
   }
 }

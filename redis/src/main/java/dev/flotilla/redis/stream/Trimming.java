@@ -2,7 +2,9 @@ package dev.flotilla.redis.stream;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.IndexRange;
 import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.stream.GroupReferences.Policy;
 import dev.flotilla.redis.tree.TreeStream;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandError;
@@ -17,6 +19,7 @@ final class Trimming {
 
   private long maxLength = NOT_GIVEN;
   private @Nullable Id minId;
+  private @Nullable Policy policy;
   private boolean approximate;
   private long limit = NOT_GIVEN;
 
@@ -28,6 +31,8 @@ final class Trimming {
       maxLength = notNegative(threshold(options), "MAXLEN");
     } else if (options.take("MINID", 1)) {
       minId = StreamIds.parse(threshold(options), 0);
+    } else if (policy == null && options.takeOneOf(Policy.ALL) instanceof Policy given) {
+      policy = given;
     } else {
       return false;
     }
@@ -74,15 +79,35 @@ final class Trimming {
       }
       count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
       // Only whole blocks go, so most XADDs to a full stream do not write its first pages.
-      if (count > 0 && count < stream.size() && !stream.incomplete()) {
+      // Redis makes an exception for the policies that look at each entry.
+      boolean inBlocks = policy == null || policy == Policy.KEEPREF;
+      if (inBlocks && count > 0 && count < stream.size() && !stream.incomplete()) {
         count = stream.startOfBlock(count, entriesAdded);
       }
     }
     if (count <= 0 || stream.incomplete()) {
       return 0;
     }
+    if (policy == Policy.ACKED) {
+      return removeAcknowledged(stream, count);
+    }
+    if (policy == Policy.DELREF) {
+      new GroupReferences(stream).removeForFirst(count);
+    }
     stream.removeRange(0, count);
     return count;
+  }
+
+  private long removeAcknowledged(TreeStream stream, long count) {
+    long end = minId == null ? stream.size() : stream.countBelow(minId, false);
+    long maxSkipped = approximate ? DEFAULT_LIMIT : Long.MAX_VALUE;
+    long removed = 0;
+    for (IndexRange range :
+        new GroupReferences(stream).unreferenced(count, end, maxSkipped).reversed()) {
+      stream.removeRange(range.from(), range.to());
+      removed += range.to() - range.from();
+    }
+    return removed;
   }
 
   /**

@@ -5,15 +5,17 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.ItemSummary;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The options of SET and GETEX. One may be repeated, but not joined with its opposite. */
+/** The options of SET, MSETEX and GETEX. One may be repeated, but not joined with its opposite. */
 final class SetOptions {
   enum Condition {
     ALWAYS,
     IF_ABSENT,
-    IF_PRESENT
+    IF_PRESENT,
+    IF_VALUE
   }
 
   enum Expiry {
@@ -44,6 +46,9 @@ final class SetOptions {
   /** The argument of an expiry that has one. */
   @Nullable ByteString amount;
 
+  @Nullable ValueComparison comparison;
+  ByteString operand = ByteString.EMPTY;
+
   private SetOptions() {}
 
   static SetOptions ofSet(List<ByteString> arguments) {
@@ -52,12 +57,19 @@ final class SetOptions {
     while (words.hasNext()) {
       String word = words.keyword();
       switch (word) {
-        case "NX" -> options.choose(Condition.IF_ABSENT);
-        case "XX" -> options.choose(Condition.IF_PRESENT);
         case "GET" -> options.returnsOld = true;
-        case "KEEPTTL" -> options.choose(Expiry.KEEPTTL);
-        default -> options.chooseTime(word, words.next());
+        case "IFEQ", "IFNE", "IFDEQ", "IFDNE" ->
+            options.choose(ValueComparison.valueOf(word), words.next());
+        default -> options.chooseCommon(word, words);
       }
+    }
+    return options;
+  }
+
+  static SetOptions ofMsetex(Options words) {
+    SetOptions options = new SetOptions();
+    while (words.hasNext()) {
+      options.chooseCommon(words.keyword(), words);
     }
     return options;
   }
@@ -76,12 +88,35 @@ final class SetOptions {
     return options;
   }
 
+  /** Returns whether NX or XX forbids the write, given the key's current state. */
+  boolean excludes(@Nullable ItemSummary current) {
+    return condition == (current == null ? Condition.IF_PRESENT : Condition.IF_ABSENT);
+  }
+
+  private void chooseCommon(String word, Options words) {
+    switch (word) {
+      case "NX" -> choose(Condition.IF_ABSENT);
+      case "XX" -> choose(Condition.IF_PRESENT);
+      case "KEEPTTL" -> choose(Expiry.KEEPTTL);
+      default -> chooseTime(word, words.next());
+    }
+  }
+
   private void chooseTime(String word, ByteString time) {
     switch (word) {
       case "EX", "PX", "EXAT", "PXAT" -> choose(Expiry.valueOf(word));
       default -> throw Errors.syntax();
     }
     amount = time;
+  }
+
+  private void choose(ValueComparison chosen, ByteString value) {
+    if (comparison != null && comparison != chosen) {
+      throw Errors.syntax();
+    }
+    choose(Condition.IF_VALUE);
+    comparison = chosen;
+    operand = value;
   }
 
   private void choose(Condition chosen) {

@@ -34,7 +34,7 @@ import java.util.List;
 
 /** The commands that read and write strings and counters. */
 public final class StringCommands {
-  private static final String TIMES =
+  static final String TIMES =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
   private static final KeyPositions PAIRS = new KeyPositions.Range(1, -1, 2);
 
@@ -55,7 +55,11 @@ public final class StringCommands {
             PLAIN_GET,
             READS_STRINGS)
         .add(
-            "SET key value [NX | XX] [GET] [" + TIMES + " | KEEPTTL]",
+            "SET key value [NX | XX | "
+                + ValueComparison.SYNTAX
+                + "] [GET] ["
+                + TIMES
+                + " | KEEPTTL]",
             -3,
             key,
             "Stores a string in place of whatever the key holds.",
@@ -263,7 +267,9 @@ public final class StringCommands {
         reply = get(context, arguments);
       }
       ItemSummary old = context.peek(key);
-      if (options.condition == (old == null ? Condition.IF_PRESENT : Condition.IF_ABSENT)) {
+      if (options.excludes(old)
+          || (options.comparison != null
+              && !options.comparison.holds(Strings.get(context, key), options.operand))) {
         return options.returnsOld ? reply : Reply.NULL;
       }
       if (old != null && options.expiry == Expiry.KEEPTTL) {

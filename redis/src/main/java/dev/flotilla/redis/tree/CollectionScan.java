@@ -58,11 +58,18 @@ public final class CollectionScan {
     }
     long count = DEFAULT_COUNT;
     Glob pattern = null;
+    boolean withValues = true;
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
       switch (options.keyword()) {
         case "MATCH" -> pattern = Glob.of(options.next());
         case "COUNT" -> count = options.integer();
+        case "NOVALUES" -> {
+          if (!(collection instanceof TreeHash)) {
+            throw new CommandError("ERR NOVALUES option can only be used in HSCAN");
+          }
+          withValues = false;
+        }
         default -> throw Errors.syntax();
       }
       if (count < 1) {
@@ -74,7 +81,7 @@ public final class CollectionScan {
     for (T item : slice.items()) {
       if (pattern == null || pattern.matchesAll() || pattern.matches(name.apply(item))) {
         found.add(Reply.bulk(name.apply(item)));
-        if (value != null) {
+        if (value != null && withValues) {
           found.add(Reply.bulk(value.apply(item)));
         }
       }

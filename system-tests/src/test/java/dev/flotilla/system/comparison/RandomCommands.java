@@ -55,9 +55,14 @@ final class RandomCommands {
   static List<String> sections() {
     return LINES.stream()
         .map(Line::section)
-        .filter(name -> !name.equals(VALKEY))
+        .filter(name -> !name.startsWith(VALKEY) && !name.startsWith("redis8"))
         .distinct()
         .toList();
+  }
+
+  /** The commands after Redis 7.2, which {@link LaterCommandsComparisonTest} compares. */
+  static List<String> laterCommands() {
+    return List.of("delex", "delifeq", "digest", "msetex", "xdelex", "xackdel");
   }
 
   private static List<Line> readLines() {
@@ -160,7 +165,9 @@ final class RandomCommands {
       return words;
     }
     List<String> spoiled = spoil(line, new ArrayList<>(words));
-    return isComparable(spoiled) ? spoiled : words;
+    // Redis 7.0 does not know the id "+".
+    boolean readsLast = spoiled.getFirst().startsWith("XREAD") && spoiled.contains("+");
+    return isComparable(spoiled) && !readsLast ? spoiled : words;
   }
 
   private List<String> spoil(Line line, List<String> words) {
@@ -185,7 +192,10 @@ final class RandomCommands {
   private static boolean isComparable(List<String> words) {
     String name = words.getFirst().toUpperCase(Locale.ROOT);
     String line = String.join("\n", words).toUpperCase(Locale.ROOT) + "\n";
-    if (name.matches("SET|GETEX")) {
+    if (name.equals("SET") && line.matches("(?s).*\nIFD?(EQ|NE)\n.*\n[NX]X\n.*")) {
+      return false; // Redis refuses NX or XX before a comparison, but overlooks them after one
+    }
+    if (name.matches("SET|GETEX|MSETEX")) {
       return !line.matches("(?s).*\n[EP]X\n[1-9][0-9]{0,4}\n.*");
     }
     if (name.matches("P?SETEX|P?EXPIRE")) {

@@ -138,6 +138,7 @@ class RedisComparisonTest {
       assertThat(
               all.stream()
                   .filter(name -> !servers.succeeded.contains(name))
+                  .filter(name -> !RandomCommands.laterCommands().contains(name))
                   .filter(name -> NOT_DRAWN.keySet().stream().noneMatch(name::matches)))
           .as("commands that have neither succeeded, nor a reason in NOT_DRAWN")
           .isEmpty();
@@ -430,7 +431,9 @@ class RedisComparisonTest {
   void theTableSaysOfEachCommandWhatRedisSays() throws IOException {
     try (ServerPair servers = connect(3)) {
       for (String name : servers.ours.call("COMMAND", "LIST").texts()) {
-        if (!NEWER.contains(name) && !WAITS.contains(name)) {
+        if (!NEWER.contains(name)
+            && !WAITS.contains(name)
+            && !RandomCommands.laterCommands().contains(name)) {
           compareRows(servers, name);
         }
       }
@@ -438,7 +441,7 @@ class RedisComparisonTest {
     }
   }
 
-  private static void compareRows(ServerPair servers, String name) throws IOException {
+  static void compareRows(ServerPair servers, String name) throws IOException {
     List<String> command = List.of("COMMAND", "INFO", name);
     servers.note(
         command,

@@ -32,6 +32,12 @@ final class ReferenceRedis implements AutoCloseable {
     return new ReferenceRedis(directory, program, "Valkey", "yes");
   }
 
+  /** Starts Redis 8.8, whose program {@code REDIS_8_SERVER} names. */
+  static ReferenceRedis redis8(Path directory) throws IOException {
+    return new ReferenceRedis(
+        directory, System.getenv().getOrDefault("REDIS_8_SERVER", PROGRAM), " v=8.8.", "no");
+  }
+
   private ReferenceRedis(Path directory, String program, String version, String appendOnly)
       throws IOException {
     assumeTrue(version(program).contains(version), program + " does not say " + version);

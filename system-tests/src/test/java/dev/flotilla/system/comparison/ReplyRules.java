@@ -26,6 +26,9 @@ final class ReplyRules {
     if (name.matches("B?Z(?!UNION|INTER|DIFF).*") && hasLostSigns(expected, actual)) {
       return null;
     }
+    if (name.equals("HSCAN") && command.contains("NOVALUES")) {
+      return difference(expected, actual); // only a hash of one field is scanned so
+    }
     if (name.equals("DUMP")) {
       return difference(withoutFooter(expected), withoutFooter(actual));
     }

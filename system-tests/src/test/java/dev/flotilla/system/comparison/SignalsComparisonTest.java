@@ -123,7 +123,7 @@ class SignalsComparisonTest {
   }
 
   /** The events so far, by the kind of channel, the database and the key. */
-  private static Map<String, List<String>> events(
+  static Map<String, List<String>> events(
       FrameSocket writer, FrameSocket subscriber, Set<String> awaited) throws IOException {
     // A read waits until the locks of the last commit have ended, and so have sent their events.
     List<String> read = new ArrayList<>(List.of("EXISTS", "none"));

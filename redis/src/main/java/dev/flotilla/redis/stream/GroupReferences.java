@@ -1,0 +1,111 @@
+package dev.flotilla.redis.stream;
+
+import dev.flotilla.redis.command.IndexRange;
+import dev.flotilla.redis.tree.PendingEntries;
+import dev.flotilla.redis.tree.StreamGroups;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * The references of a stream's consumer groups to its entries, for commands that delete entries.
+ */
+final class GroupReferences {
+  static final String SYNTAX = "[KEEPREF | DELREF | ACKED]";
+
+  private static final int FIRST_SLICE = 16;
+  private static final int LARGEST_SLICE = 16_384;
+
+  /** What a deletion does about the groups. */
+  enum Policy {
+    /** A deleted entry stays pending. */
+    KEEPREF,
+    /** A deleted entry is no longer pending in any group. */
+    DELREF,
+    /** Only entries that all groups have read and acknowledged are deleted. */
+    ACKED;
+
+    static final List<Policy> ALL = List.of(values());
+  }
+
+  private final TreeStream stream;
+  private final List<PendingEntries> pending = new ArrayList<>();
+  private Id lastReadByAll = Id.MAX;
+
+  GroupReferences(TreeStream stream) {
+    this.stream = stream;
+    for (StreamGroups.Group group : stream.groups().all()) {
+      pending.add(stream.groups().pending(group));
+      if (group.lastId().compareTo(lastReadByAll) < 0) {
+        lastReadByAll = group.lastId();
+      }
+    }
+  }
+
+  /** Returns whether any group has yet to read or to acknowledge the entry. */
+  boolean isReferenced(Id id) {
+    return id.compareTo(lastReadByAll) > 0
+        || pending.stream().anyMatch(group -> group.get(id) != null);
+  }
+
+  void remove(Id id) {
+    pending.forEach(group -> group.remove(id));
+  }
+
+  /** Removes the references to the stream's first entries. As in Redis, dangling ones stay. */
+  void removeForFirst(long count) {
+    for (TreeStream.Item last : stream.range(count - 1, count)) {
+      List<Id> ids = pendingIds(Id.MIN, last.id(), Long.MAX_VALUE);
+      ids.stream().filter(id -> stream.get(id) != null).forEach(this::remove);
+    }
+  }
+
+  /**
+   * Finds the oldest entries without a reference. They lie between the pending entries, so they
+   * need not be read.
+   *
+   * @param endRank the search ends before the entry with this rank
+   * @param maxSkipped the search ends after passing about so many pending entries
+   * @return ascending ranges of ranks, with at most {@code count} entries in all
+   */
+  List<IndexRange> unreferenced(long count, long endRank, long maxSkipped) {
+    long end = Math.min(endRank, stream.countBelow(lastReadByAll, true));
+    List<IndexRange> ranges = new ArrayList<>();
+    Deque<Id> ahead = new ArrayDeque<>();
+    Id passed = Id.MIN;
+    long left = count;
+    for (long rank = 0, skipped = 0; left > 0 && rank < end && skipped < maxSkipped; skipped++) {
+      if (ahead.isEmpty()) {
+        ahead.addAll(
+            pendingIds(passed.next(), Id.MAX, Math.clamp(3 * skipped, FIRST_SLICE, LARGEST_SLICE)));
+      }
+      Id next = ahead.pollFirst();
+      long gapEnd = next == null ? end : Math.min(end, stream.countBelow(next, false));
+      long taken = Math.min(left, gapEnd - rank);
+      if (taken > 0 && !stream.incomplete()) {
+        ranges.add(IndexRange.between(rank, rank + taken));
+        left -= taken;
+      }
+      if (next == null) {
+        break;
+      }
+      passed = next;
+      rank = stream.countBelow(next, true);
+    }
+    return stream.incomplete() ? List.of() : ranges;
+  }
+
+  /** Returns the lowest ids in a range that are pending in any group. */
+  private List<Id> pendingIds(Id first, Id last, long count) {
+    return pending.stream()
+        .flatMap(group -> group.between(first, last, count).stream())
+        .map(PendingEntries.Pending::id)
+        .sorted()
+        .distinct()
+        .limit(count)
+        .toList();
+  }
+}

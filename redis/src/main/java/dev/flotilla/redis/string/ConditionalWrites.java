@@ -1,0 +1,132 @@
+package dev.flotilla.redis.string;
+
+import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
+import static dev.flotilla.redis.command.CommandFlag.FAST;
+import static dev.flotilla.redis.command.CommandFlag.READONLY;
+import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
+import static dev.flotilla.redis.command.CommandFlag.WRITE;
+import static dev.flotilla.redis.command.KeyPositions.FIRST;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.CommandError;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ItemSummary;
+import dev.flotilla.redis.view.KeyEvent;
+import dev.flotilla.redis.view.KeyType;
+import java.util.List;
+
+/** The commands beside SET that write strings under a condition, from Redis 8.4 and Valkey 9. */
+public final class ConditionalWrites {
+  private ConditionalWrites() {}
+
+  public static void register(CommandTable.Builder table) {
+    table
+        .group(CommandGroup.STRING)
+        .add(
+            "DELEX key [" + ValueComparison.SYNTAX + "]",
+            -2,
+            FIRST,
+            "Deletes a key if its string meets the condition.",
+            ConditionalWrites::delex,
+            WRITE,
+            FAST)
+        .add(
+            "DELIFEQ key value",
+            3,
+            FIRST,
+            "Deletes a key if it holds this string.",
+            ConditionalWrites::delifeq,
+            WRITE,
+            FAST,
+            READS_STRINGS)
+        .add(
+            "DIGEST key",
+            2,
+            FIRST,
+            "Returns the hash of a string, for IFDEQ and IFDNE.",
+            ConditionalWrites::digest,
+            READONLY,
+            FAST,
+            READS_STRINGS)
+        .add(
+            "MSETEX numkeys key value [key value ...] [NX | XX] ["
+                + StringCommands.TIMES
+                + " | KEEPTTL]",
+            -4,
+            new KeyPositions.Counted(1, 2),
+            "Stores several strings with one expiry, if all their keys meet the condition.",
+            ConditionalWrites::msetex,
+            WRITE,
+            DENYOOM);
+  }
+
+  private static Reply delex(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(1);
+    if (arguments.size() == 2) {
+      return Reply.flag(context.delete(key));
+    }
+    if (arguments.size() != 4) {
+      throw Errors.arity("delex");
+    }
+    Item item = context.get(key);
+    if (item == null) {
+      return Reply.ZERO;
+    }
+    if (item.knownType() != KeyType.STRING) {
+      throw new CommandError("ERR Key should be of string type if conditions are specified");
+    }
+    ValueComparison comparison =
+        new Options(arguments, 2).takeOneOf(List.of(ValueComparison.values()));
+    if (comparison == null) {
+      throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+    }
+    return Reply.flag(comparison.holds(item.value(), arguments.get(3)) && context.delete(key));
+  }
+
+  private static Reply delifeq(CommandContext context, List<ByteString> arguments) {
+    ByteString key = arguments.get(1);
+    return Reply.flag(arguments.get(2).equals(Strings.get(context, key)) && context.delete(key));
+  }
+
+  private static Reply digest(CommandContext context, List<ByteString> arguments) {
+    ByteString value = Strings.get(context, arguments.get(1));
+    return value == null ? Reply.NULL : Reply.bulk(ValueComparison.digest(value));
+  }
+
+  private static Reply msetex(CommandContext context, List<ByteString> arguments) {
+    Options words = new Options(arguments, 1);
+    long count = words.integer(1, Integer.MAX_VALUE, "ERR invalid numkeys value");
+    if (2 * count > words.remaining()) {
+      throw new CommandError("ERR wrong number of key-value pairs");
+    }
+    List<ByteString> pairs = words.next(2 * count);
+    SetOptions options = SetOptions.ofMsetex(words);
+    long expiresAt =
+        options.amount == null ? 0 : options.expiry.at(context, options.amount, "msetex");
+    boolean isExcluded = false;
+    for (int i = 0; options.condition != SetOptions.Condition.ALWAYS && i < pairs.size(); i += 2) {
+      isExcluded |= options.excludes(context.peek(pairs.get(i)));
+    }
+    if (isExcluded) {
+      return Reply.ZERO;
+    }
+    for (int i = 0; i < pairs.size(); i += 2) {
+      ByteString key = pairs.get(i);
+      ItemSummary kept = options.expiry == SetOptions.Expiry.KEEPTTL ? context.peek(key) : null;
+      context.put(
+          key, KeyType.STRING, pairs.get(i + 1), kept == null ? expiresAt : kept.expiresAtMillis());
+      if (expiresAt != 0) {
+        context.report(key, KeyEvent.EXPIRE); // before "set", as in Redis
+      }
+      context.report(key, KeyEvent.SET);
+    }
+    return Reply.ONE;
+  }
+}

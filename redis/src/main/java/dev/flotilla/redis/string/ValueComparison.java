@@ -1,0 +1,40 @@
+package dev.flotilla.redis.string;
+
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.view.CommandError;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/** The conditions on a key's current string that SET and DELEX take. */
+enum ValueComparison {
+  IFEQ,
+  IFNE,
+  IFDEQ,
+  IFDNE;
+
+  static final String SYNTAX = "IFEQ value | IFNE value | IFDEQ digest | IFDNE digest";
+
+  private static final int DIGEST_DIGITS = 16;
+
+  /** Returns the XXH3 hash of a string in hexadecimal, which clients also compute themselves. */
+  static String digest(ByteString value) {
+    return HexFormat.of().toHexDigits(Hashing.xxh3_64().hashBytesToLong(value.toByteArray()));
+  }
+
+  /** An absent key, whose current string is null, differs from every operand. */
+  boolean holds(@Nullable ByteString current, ByteString operand) {
+    return (current != null && matches(current, operand)) == (this == IFEQ || this == IFDEQ);
+  }
+
+  private boolean matches(ByteString current, ByteString operand) {
+    if (this == IFEQ || this == IFNE) {
+      return current.equals(operand);
+    }
+    if (operand.size() != DIGEST_DIGITS) {
+      throw new CommandError("ERR must be exactly " + DIGEST_DIGITS + " hexadecimal characters");
+    }
+    return Arguments.is(operand, digest(current));
+  }
+}

@@ -1,0 +1,111 @@
+package dev.flotilla.system.comparison;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.system.cluster.ClusterBuilder;
+import dev.flotilla.system.cluster.InJvmCluster;
+import dev.flotilla.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Compares the replies and notifications of the commands after Redis 7.2 with Redis 8.8 and Valkey
+ * 9.1.
+ */
+@Tag("slow")
+class LaterCommandsComparisonTest {
+  private static final long SEED = Long.getLong("flotilla.comparison.seed", 1);
+  private static final int ROUNDS = Integer.getInteger("flotilla.comparison.rounds", 1);
+
+  @TempDir private static Path temp;
+  private static InJvmCluster cluster;
+  private static int port;
+
+  @BeforeAll
+  static void start() throws IOException, InterruptedException {
+    port = FreePorts.base();
+    cluster =
+        ClusterBuilder.in(temp)
+            .nodes(1)
+            .group("g1", "n1")
+            .group("g2", "n1")
+            .balancer("redis: '127.0.0.1:" + port + "'")
+            .inThisJvm();
+    cluster.awaitReady();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"redis8-string, delex|digest|msetex", "redis8-stream, x.*", "valkey9, delifeq"})
+  void repliesAndEventsAreTheSame(String section, String covered, @TempDir Path directory)
+      throws IOException {
+    try (ReferenceRedis reference =
+        section.startsWith(RandomCommands.VALKEY)
+            ? ReferenceRedis.valkey(directory)
+            : ReferenceRedis.redis8(directory)) {
+      for (int protocol = 2; protocol <= 3; protocol++) {
+        try (ServerPair writers = new ServerPair(reference.port(), port, protocol);
+            ServerPair subscribers = new ServerPair(reference.port(), port, 2)) {
+          writers.flushAll();
+          writers.run("CONFIG", "SET", "notify-keyspace-events", "AKEn");
+          subscribers.run("PSUBSCRIBE", "__key*");
+          compareEvents(writers, subscribers, List.of());
+          RandomCommands commands =
+              new RandomCommands(SEED * 10 + protocol, false, List.of(section));
+          for (int i = 0; i < 60 * ROUNDS; i++) {
+            List<List<String>> pipeline = commands.pipeline();
+            compareEvents(writers, subscribers, writers.run(pipeline) ? pipeline : List.of());
+          }
+          List<String> names =
+              RandomCommands.laterCommands().stream()
+                  .filter(name -> name.matches(covered))
+                  .toList();
+          for (String name : names) {
+            RedisComparisonTest.compareRows(writers, name);
+          }
+          writers.assertAgreed(SEED);
+          assertThat(writers.succeeded).containsAll(names);
+        }
+      }
+    }
+  }
+
+  /** Without a pipeline it only discards the events, because those of a flush differ. */
+  private static void compareEvents(
+      ServerPair writers, ServerPair subscribers, List<List<String>> pipeline) throws IOException {
+    var expected = SignalsComparisonTest.events(writers.redis, subscribers.redis, Set.of());
+    var actual = SignalsComparisonTest.events(writers.ours, subscribers.ours, expected.keySet());
+    for (String key :
+        Stream.concat(expected.keySet().stream(), actual.keySet().stream()).toList()) {
+      if (!pipeline.isEmpty() && !Objects.equals(expected.get(key), actual.get(key))) {
+        String name = key.substring(key.indexOf(':') + 1);
+        writers.note(
+            List.of("events of " + name),
+            "Redis sends %s and the port %s after %s"
+                .formatted(
+                    expected.get(key),
+                    actual.get(key),
+                    pipeline.stream()
+                        .filter(command -> command.contains(name))
+                        .map(ReplyRules::printable)
+                        .toList()));
+      }
+    }
+  }
+}
