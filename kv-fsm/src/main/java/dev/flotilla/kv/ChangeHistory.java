@@ -38,6 +38,9 @@ final class ChangeHistory {
   private static final int EXPIRED = 0x80;
   private static final int EVICTED = 0x40;
 
+  /** A hash has expired with its last field. */
+  private static final int EMPTIED = EXPIRED | EVICTED;
+
   /** It leaves the key's value as it is. Its own value is the note, which may be empty. */
   private static final int NOTE = 0x20;
 
@@ -101,7 +104,8 @@ final class ChangeHistory {
   }
 
   void expire(byte[] recordKey, DataRecord record) {
-    add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | EXPIRED);
+    int reason = record.ownExpiryMillis() == record.expiresAtMillis() ? EXPIRED : EMPTIED;
+    add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | reason);
     if (record.changeRevision() != record.revision()) {
       // An expiry has no revision of its own. It counts as the one after the key's last change.
       add(KeyCodec.userKey(recordKey), record.changeRevision() + 1, ByteString.EMPTY, NOTE);
@@ -284,8 +288,10 @@ final class ChangeHistory {
       event
           .setValueType(typeAt(position))
           .setExpired(has(position, EXPIRED) && !changes.hasValue(position));
+      boolean isEmptied = (changes.tag(position) & EMPTIED) == EMPTIED;
       event
-          .setEvicted(has(position, EVICTED))
+          .setEmptied(isEmptied)
+          .setEvicted(has(position, EVICTED) && !isEmptied)
           .setNoted(query.getWithNotes() && has(position, NOTED));
     }
     return event.setKv(kv).build();

@@ -125,7 +125,7 @@ final class KeySizes {
     long bytes = key.size() + record.contentBytes();
     FolderSum.Builder folder = folders.computeIfAbsent(folderOf(key), this::newFolder);
     folder.setKeys(folder.getKeys() + 1).setBytes(folder.getBytes() + bytes);
-    if (record.expiresAtMillis() != 0) {
+    if (record.ownExpiryMillis() != 0) {
       folder.setKeysWithTtl(folder.getKeysWithTtl() + 1);
     }
     if (bytes > largerThan && step.getLargest() > 0) {

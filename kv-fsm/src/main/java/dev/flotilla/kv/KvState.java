@@ -5,6 +5,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.quota.QuotaGroup;
 import dev.flotilla.kv.quota.QuotaLedger;
+import dev.flotilla.kv.record.DueKeyIndex;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
@@ -32,6 +33,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final SessionFilter sessions = new SessionFilter(this);
   private final LockTable locks = new LockTable(this);
   private final Summaries summaries = new Summaries(this);
+  private final DueKeyIndex dueKeys = new DueKeyIndex(this);
   private final RecentWatches watches = new RecentWatches();
   private final ResolveThrottle resolveThrottle = new ResolveThrottle();
   private final Claims claims = new Claims();
@@ -62,6 +64,7 @@ final class KvState extends MovableState implements QuotaGroup {
     super.load();
     journal.stop();
     summaries.load();
+    dueKeys.load();
     sessions.reset();
     locks.load();
     history.reset(applied().index());
@@ -126,6 +129,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return summaries;
   }
 
+  DueKeyIndex dueKeys() {
+    return dueKeys;
+  }
+
   DatabaseCounters counters() {
     return counters;
   }
@@ -143,7 +150,14 @@ final class KvState extends MovableState implements QuotaGroup {
     expiry.setListener(counters.due());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
     return new RecordStore(
-        this, expiry, table, locks, summaries, quotas.andThen(counters), history::expire, journal);
+        this,
+        expiry,
+        table,
+        locks,
+        summaries,
+        quotas.andThen(counters).andThen(dueKeys),
+        history::expire,
+        journal);
   }
 
   ResolveThrottle resolveThrottle() {

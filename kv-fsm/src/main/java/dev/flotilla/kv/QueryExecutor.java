@@ -87,6 +87,10 @@ final class QueryExecutor {
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case COUNT ->
           counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      case DUE_KEYS ->
+          result(state, Status.STATUS_OK, nowMillis)
+              .setDueKeys(state.dueKeys().list(query.getDueKeys(), nowMillis, state::serves))
+              .build();
       case OP_NOT_SET -> {
         QuotaResult ofQuota = quotas.answer(bytes, isOwn, nowMillis);
         yield ofQuota == null ? invalid(nowMillis, "no query this version knows") : ofQuota;

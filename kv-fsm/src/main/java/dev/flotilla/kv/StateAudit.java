@@ -61,6 +61,7 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         .forEach(
             (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
+    sums.indexed += state.dueKeys().digest();
     sums.expected += state.counters().audit().size();
     sums.expected += state.summaries().countWrong();
     sums.expected += QuotaAudit.wrongCounts(engine, state.quotas(), state).size();

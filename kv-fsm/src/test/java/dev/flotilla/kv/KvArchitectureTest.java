@@ -44,6 +44,7 @@ class KvArchitectureTest {
     "dev.flotilla.proto.mvcc.v1..",
     "dev.flotilla.proto.operation..",
     "dev.flotilla.proto.size..",
+    "dev.flotilla.proto.expiry..",
     "dev.flotilla.range..",
     "dev.flotilla.slot..",
     "dev.flotilla.raft.fsm..",

@@ -2,6 +2,7 @@ package dev.flotilla.redis;
 
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.geo.GeoCommands;
+import dev.flotilla.redis.hash.FieldExpiryCommands;
 import dev.flotilla.redis.hash.HashCommands;
 import dev.flotilla.redis.hyperloglog.HyperLogLogCommands;
 import dev.flotilla.redis.keys.GenericCommands;
@@ -45,6 +46,7 @@ public final class RedisCommands {
 
     // Collections
     HashCommands.register(table);
+    FieldExpiryCommands.register(table);
     SetMemberCommands.register(table);
     ListCommands.register(table);
     ZSetCommands.register(table);

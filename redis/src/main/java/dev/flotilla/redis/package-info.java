@@ -11,8 +11,8 @@
  *       key the same chance only while the database has at most 256. OBJECT ENCODING names the form
  *       that Redis would choose for a new value of that size. CLIENT NO-TOUCH is refused while a
  *       quota evicts, and a quota that is set later counts the reads of all connections. DUMP does
- *       not compress, and RESTORE takes the payloads of Redis 5 to 8 and of Valkey, but for modules
- *       and fields that expire.
+ *       not compress, and RESTORE takes the payloads of Redis 5 to 8 and of Valkey, but for
+ *       modules.
  *   <li><b>Strings.</b> With {@code OVERFLOW SAT}, BITFIELD saturates a value near -2^63 to the
  *       field's least value, where Redis 7.0 gives the greatest. PFCOUNT does not write its result,
  *       so it needs only the right to read.

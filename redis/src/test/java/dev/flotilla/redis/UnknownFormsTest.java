@@ -169,6 +169,24 @@ class UnknownFormsTest {
     assertThat(root()).isEqualTo(hex(older));
   }
 
+  /** A balancer of 0.5.0 is sure to refuse another first byte. */
+  @Test
+  void deadlinesHaveTheirOwnFormatAndGoWithoutATrace() {
+    redis.pipeline("HSET k a 1 b 2", "HPEXPIREAT k " + 0x200_0000_0000L + " FIELDS 1 b");
+    String none = "0000000000000000";
+    assertThat(root())
+        .isEqualTo(
+            hex(
+                "02 30"
+                    + none.repeat(2)
+                    + "0000020000000000"
+                    + none.repeat(3)
+                    + "01 00 00 010000 00 04 01610131"
+                    + "00 00 0c 0162 09 32 8000020000000000 00 0b 09 8000020000000000 62 00"));
+    redis.run("HPERSIST k FIELDS 1 b");
+    assertThat(root()).isEqualTo(hex("01 00 00 010000 00 08 01610131 01620132"));
+  }
+
   private ByteString root() {
     return ((KvAnswer.Committed) send(CollectionReader.request(KEY)))
         .results()

@@ -62,7 +62,9 @@ public record Scenario(
      */
     LARGE_JOBS,
     /** Redis's clients only check that large jobs make progress. The run must have no faults. */
-    HOT_KEYS
+    HOT_KEYS,
+    /** More of Redis's clients use hash fields that expire, and the balancers remove those. */
+    FIELD_EXPIRY
   }
 
   public Scenario {

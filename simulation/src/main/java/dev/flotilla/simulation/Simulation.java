@@ -122,6 +122,9 @@ public final class Simulation {
       if (scenario.services().contains(Scenario.Service.LARGE_JOBS)) {
         elastic.addLargeJobs(scenario.services().contains(Scenario.Service.HOT_KEYS));
       }
+      if (scenario.services().contains(Scenario.Service.FIELD_EXPIRY)) {
+        elastic.addFieldExpiry();
+      }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setFilter(txnFaults);

@@ -116,6 +116,17 @@ public final class ContendedRuns {
         services);
   }
 
+  /** One of these runs with hash fields that expire, and with one group's clock ahead. */
+  public static Scenario ofExpiringFields(Scenario run) {
+    List<Fault> faults = new ArrayList<>(run.faults());
+    faults.add(
+        new Fault(Kind.CLOCK_SKEW, 500, run.chaosMillis(), 0, 1 + (int) (run.seed() & 1), 120));
+    return ofRedis(run)
+        .withWorkload(workload(4, 400))
+        .withFaults(faults)
+        .with(Scenario.Service.FIELD_EXPIRY);
+  }
+
   private static WorkloadPlan workload(int keys, int thinkMillis) {
     return new WorkloadPlan(3, 400, keys, thinkMillis, 40, 20, 60, 0, 20, 8);
   }

@@ -95,6 +95,8 @@ public final class AnswerFormat {
               out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
           case KvAnswer.OpFailed failed -> ofKeys(failed.cause()).setFailedOp(failed.op());
           case KvAnswer.Sums unused -> throw new IllegalArgumentException("no call asks for sums");
+          case KvAnswer.Due unused ->
+              throw new IllegalArgumentException("no call asks for due keys");
           case KvAnswer.Counted unused ->
               throw new IllegalArgumentException("no call asks for counters");
           case KvAnswer.Claimed unused ->

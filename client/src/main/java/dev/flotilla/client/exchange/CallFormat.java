@@ -75,6 +75,7 @@ public final class CallFormat {
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
       case KvRequest.Probe unused -> throw noCall(request);
+      case KvRequest.DueKeys unused -> throw noCall(request);
       case KvRequest.Count unused -> throw noCall(request);
       case KvRequest.Sizes unused -> throw noCall(request);
     };

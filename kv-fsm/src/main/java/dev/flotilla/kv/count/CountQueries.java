@@ -2,6 +2,7 @@ package dev.flotilla.kv.count;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.move.MovableState;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;

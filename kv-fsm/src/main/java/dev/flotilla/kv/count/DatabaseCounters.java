@@ -4,6 +4,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.move.Transfer;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyListener;
 import dev.flotilla.kv.state.RecordReader;
@@ -135,7 +136,7 @@ public final class DatabaseCounters implements KeyListener {
       for (byte[] key : keys) {
         byte[] value = counter.covers(key) ? engine.get(key) : null;
         if (value != null && Databases.of(key) != Databases.NONE) {
-          found.add(1, Databases.of(key), DataRecord.parse(value).expiresAtMillis());
+          found.add(1, Databases.of(key), DataRecord.parse(value).ownExpiryMillis());
         }
       }
       for (int database = 0; database < Databases.COUNT; database++) {

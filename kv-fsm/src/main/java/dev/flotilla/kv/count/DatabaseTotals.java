@@ -1,5 +1,6 @@
 package dev.flotilla.kv.count;
 
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.DatabaseCount;

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.count;
 
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;

@@ -2,6 +2,7 @@ package dev.flotilla.kv.count;
 
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -62,10 +63,10 @@ final class SlotSetCounter {
       return;
     }
     if (before != null) {
-      totals.add(-1, database, before.expiresAtMillis());
+      totals.add(-1, database, before.ownExpiryMillis());
     }
     if (after != null) {
-      totals.add(1, database, after.expiresAtMillis());
+      totals.add(1, database, after.ownExpiryMillis());
     }
   }
 
@@ -99,7 +100,7 @@ final class SlotSetCounter {
     budget -= 1 + value.length / BYTES_PER_UNIT;
     int database = Databases.of(key);
     if (database != Databases.NONE) {
-      totals.add(1, database, DataRecord.parse(value).expiresAtMillis());
+      totals.add(1, database, DataRecord.parse(value).ownExpiryMillis());
     }
     return true;
   }

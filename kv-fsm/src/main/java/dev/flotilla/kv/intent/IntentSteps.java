@@ -1,10 +1,10 @@
 package dev.flotilla.kv.intent;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.count.Databases;
 import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.IntentHeader;
 import dev.flotilla.kv.record.IntentRecord;
 import dev.flotilla.kv.record.IntentTable;

@@ -69,7 +69,7 @@ enum ValueOperation implements KeyOperation {
       }
       long expiresAtMillis =
           put.getKeepTtl() && current != null
-              ? current.expiresAtMillis()
+              ? current.ownExpiryMillis()
               : key.expiresAt(put.getTtlMillis(), put.getExpiresAtMillis());
       DataRecord record =
           key.withValue(

@@ -38,7 +38,7 @@ final class Tally {
   }
 
   boolean includes(DataRecord record) {
-    return measure != QuotaMeasure.QUOTA_MEASURE_VOLATILE || record.expiresAtMillis() != 0;
+    return measure != QuotaMeasure.QUOTA_MEASURE_VOLATILE || record.ownExpiryMillis() != 0;
   }
 
   int keysOf(@Nullable DataRecord record) {

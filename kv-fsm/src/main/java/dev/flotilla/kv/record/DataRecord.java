@@ -5,9 +5,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.size.KeyBytes;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision slotRev at the last write
  * @param createRevision slotRev at the write that created the key
  * @param changeRevision slotRev at the last change, including TTL updates
- * @param expiresAtMillis on the replicated clock; 0 = never
+ * @param expiresAtMillis when the key ends, on the replicated clock; 0 = never. A hash may end with
+ *     its last field, before its {@link #ownExpiryMillis}
  * @param parts null unless the key is typed and has been given parts
  * @param start the record, or only what precedes its value if that is unread
  * @param valueOffset offset of the value in the record
@@ -80,16 +81,44 @@ public record DataRecord(
 
   /** The same value of a typed key, with these parts. */
   public DataRecord withParts(PartsId parts) {
-    return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, value());
+    return of(revision, createRevision, changeRevision, ownExpiryMillis(), type, parts, value());
   }
 
-  /** The same record with its deadline moved by a restore. */
-  DataRecord withDeadline(LongUnaryOperator shift) {
-    long shifted = shift.applyAsLong(expiresAtMillis);
+  /** The same record with its deadlines moved by a restore. */
+  DataRecord withDeadline(TtlShift shift) {
+    long shifted = shift.apply(ownExpiryMillis());
+    FieldExpiry fields = fieldExpiry();
+    if (fields != null && (fields.emptyAt() == 0 || fields.emptyAt() > shift.oldClockMillis())) {
+      ByteString value = fields.shiftedBy(shift.millis()).replaceIn(value());
+      return of(revision, createRevision, changeRevision, shifted, type, parts, value);
+    }
     return shifted == expiresAtMillis ? this : withExpiry(changeRevision, shifted);
   }
 
   public static DataRecord of(
+      long revision,
+      long createRevision,
+      long changeRevision,
+      long ownExpiryMillis,
+      ValueType type,
+      @Nullable PartsId parts,
+      ByteString value) {
+    FieldExpiry given = FieldExpiry.of(type, value);
+    if (given == null) {
+      return encode(revision, createRevision, changeRevision, ownExpiryMillis, type, parts, value);
+    }
+    FieldExpiry fields = given.withKeyExpiry(ownExpiryMillis);
+    return encode(
+        revision,
+        createRevision,
+        changeRevision,
+        fields.endsAt(),
+        type,
+        parts,
+        fields.replaceIn(value));
+  }
+
+  private static DataRecord encode(
       long revision,
       long createRevision,
       long changeRevision,
@@ -132,6 +161,19 @@ public record DataRecord(
         bytes,
         bytes.length - value.size(),
         null);
+  }
+
+  /** Null unless the key is a hash whose fields have deadlines. */
+  @Nullable FieldExpiry fieldExpiry() {
+    return unread == null && type == ValueType.VALUE_TYPE_HASH
+        ? FieldExpiry.of(type, value())
+        : null;
+  }
+
+  /** The expiry that the key itself was given; 0 = none. */
+  public long ownExpiryMillis() {
+    FieldExpiry fields = expiresAtMillis == 0 ? null : fieldExpiry();
+    return fields == null ? expiresAtMillis : fields.keyExpiresAt();
   }
 
   public boolean isLive(long clockMillis) {

@@ -46,6 +46,7 @@ public final class KeyCodec {
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);
   public static final byte[] QUOTA_VOLATILE_COUNTS = RecordKeys.group(0x11);
+  static final byte[] DUE_KEYS = RecordKeys.group(0x20);
 
   private KeyCodec() {}
 

@@ -6,7 +6,6 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongUnaryOperator;
 
 /**
  * The locks that one attempt of a transaction has in one slot.
@@ -92,7 +91,7 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   }
 
   /** The same locks with other deadlines, of the stored records and of the writes. */
-  LockRecord withDeadlines(LongUnaryOperator shift) {
+  LockRecord withDeadlines(TtlShift shift) {
     List<Entry> shifted = new ArrayList<>(entries.size());
     for (Entry entry : entries) {
       PendingWrite write =
@@ -100,11 +99,10 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
             case PendingWrite.Value(DataRecord record, List<PartEdit> edits) ->
                 new PendingWrite.Value(record.withDeadline(shift), edits);
             case PendingWrite.Expiry(long atMillis) ->
-                new PendingWrite.Expiry(shift.applyAsLong(atMillis));
+                new PendingWrite.Expiry(shift.apply(atMillis));
             case PendingWrite.None _, PendingWrite.Removal _ -> entry.write;
           };
-      shifted.add(
-          new Entry(entry.key, shift.applyAsLong(entry.expiresAtMillis), write, entry.note));
+      shifted.add(new Entry(entry.key, shift.apply(entry.expiresAtMillis), write, entry.note));
     }
     return of(number, preparedAtMillis, shifted);
   }

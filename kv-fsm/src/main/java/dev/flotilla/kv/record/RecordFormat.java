@@ -43,6 +43,7 @@ import dev.flotilla.kv.state.StateDigest;
  * 0xFFFF  0x07  slot(2) id(1)                    quota in a slot bytes keys
  * 0xFFFF  0x10  slot(2) id(1)                    the same, with exact sizes
  * 0xFFFF  0x11  slot(2) id(1)                    the same, of the keys with a TTL
+ * 0xFFFF  0x20  dueAt(8) key of a data record    due key         empty
  * </pre>
  *
  * {@link RecordKeys} describes the expiry index and the header. An answer in a session is {@code
@@ -56,9 +57,10 @@ import dev.flotilla.kv.state.StateDigest;
  * fences, typed keys, parts and garbage records exist from level 5 on, and quotas from level 6. A
  * quota's flags are, from the lowest bit: evicts, only volatile, exact sizes, recounts, overfull.
  * All but the first exist from level 7 on, as do intents, their headers, the records of walks and
- * the counts under 0x10 and 0x11. Numbers in keys are big endian, so that keys sort by number.
- * Numbers in values are varints (7 bits per byte, low first) unless a width is given. Times are
- * milliseconds of the replicated clock, 0 = never.
+ * the counts under 0x10 and 0x11. So do due keys, which index the hashes whose values begin with a
+ * {@link dev.flotilla.proto.expiry.FieldExpiry}. Numbers in keys are big endian, so that keys sort
+ * by number. Numbers in values are varints (7 bits per byte, low first) unless a width is given.
+ * Times are milliseconds of the replicated clock, 0 = never.
  *
  * <p><b>A slot is a range.</b> All records of a slot lie in {@code [slot, slot + 1)}, so that a
  * slot can be moved or dropped as one range. The slot table is not part of a slot, and the indexes,

@@ -4,7 +4,6 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.Session;
 import java.util.function.Consumer;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The kinds of record in a slot, and how each is counted, indexed and expired. */
@@ -67,7 +66,7 @@ public enum RecordKind {
 
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
-      return DataRecord.parse(bytes).withDeadline(shift(oldClockMillis, ttlShiftMillis));
+      return DataRecord.parse(bytes).withDeadline(new TtlShift(oldClockMillis, ttlShiftMillis));
     }
 
     /** Reads already treat an expired key as absent, so no revision changes. */
@@ -117,7 +116,7 @@ public enum RecordKind {
 
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
-      return LockRecord.parse(bytes).withDeadlines(shift(oldClockMillis, ttlShiftMillis));
+      return LockRecord.parse(bytes).withDeadlines(new TtlShift(oldClockMillis, ttlShiftMillis));
     }
   },
 
@@ -142,7 +141,7 @@ public enum RecordKind {
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
       IntentRecord intent = IntentRecord.parse(bytes);
-      return intent.with(intent.lock().withDeadlines(shift(oldClockMillis, ttlShiftMillis)));
+      return intent.with(intent.lock().withDeadlines(new TtlShift(oldClockMillis, ttlShiftMillis)));
     }
   },
 
@@ -266,6 +265,10 @@ public enum RecordKind {
     if (value.expiresAtMillis() != 0) {
       action.accept(RecordKeys.expiry(value.expiresAtMillis(), key));
     }
+    if (value instanceof DataRecord record
+        && DueKeyIndex.entryOf(key, record) instanceof byte[] entry) {
+      action.accept(entry);
+    }
   }
 
   /** Keeps the table in step with a record that is replaced; null = absent. */
@@ -287,10 +290,6 @@ public enum RecordKind {
    */
   public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
     return parse(bytes);
-  }
-
-  private static LongUnaryOperator shift(long oldClockMillis, long ttlShiftMillis) {
-    return atMillis -> atMillis > oldClockMillis ? atMillis + ttlShiftMillis : atMillis;
   }
 
   /** Handles a record whose entry in the expiry index is due, and removes or moves that entry. */

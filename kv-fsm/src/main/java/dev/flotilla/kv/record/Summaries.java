@@ -4,6 +4,7 @@ import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,8 +23,11 @@ import org.jspecify.annotations.Nullable;
  * finds another digest begins a new <i>generation</i>, and ignores the summaries of earlier ones.
  */
 public final class Summaries {
-  /** A smaller value costs little more to read than its summary. */
-  private static final int MIN_VALUE_BYTES = 32 << 10;
+  /**
+   * A smaller value costs little more to read than its summary, and may have a {@link FieldExpiry},
+   * which a summary lacks.
+   */
+  private static final int MIN_VALUE_BYTES = FieldExpiry.ROOT_LIMIT_BYTES;
 
   private final ReplicatedState state;
 

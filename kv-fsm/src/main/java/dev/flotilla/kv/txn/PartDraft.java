@@ -145,7 +145,7 @@ public final class PartDraft {
       write =
           next.isEvent() || write instanceof PendingWrite.Value
               ? new PendingWrite.Value(record, parts == null ? List.of() : parts.edits())
-              : new PendingWrite.Expiry(record.expiresAtMillis());
+              : new PendingWrite.Expiry(record.ownExpiryMillis());
       return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES ? TxnLimits.REWRITES_TOO_MUCH : null;
     }
   }

@@ -12,6 +12,7 @@ import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.cluster.StoreSource;
@@ -37,6 +38,7 @@ import picocli.CommandLine.Parameters;
       "has the number of keys, so that flotilla import can tell whether it has all of them.",
       "",
       "An RDB file has the keys and functions of the Redis port. Redis 7.0 and later load it.",
+      "Hash fields that expire need Redis 7.4, or else --format valkey and Valkey 9.",
       "",
       "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
       "It is complete only if the exit code is 0.",
@@ -55,7 +57,8 @@ import picocli.CommandLine.Parameters;
 public final class ExportCommand implements Callable<Integer> {
   private enum Format {
     JSONL,
-    RDB
+    RDB,
+    VALKEY
   }
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -66,7 +69,10 @@ public final class ExportCommand implements Callable<Integer> {
       description = "The key prefix. Default: all keys.")
   private String prefix = "";
 
-  @Option(names = "--format", paramLabel = "FORMAT", description = "jsonl or rdb. Default: jsonl.")
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description = "jsonl, rdb or valkey. Default: jsonl.")
   private @Nullable Format format;
 
   @Mixin private RedisExport redis = new RedisExport();
@@ -82,29 +88,32 @@ public final class ExportCommand implements Callable<Integer> {
     if (redis.isGiven()) {
       return copyToRedis();
     }
-    if (format == Format.RDB && terminal.isInteractive()) {
+    if (isRdb() && terminal.isInteractive()) {
       throw CommandFailure.usage("An RDB file is not text.", "Add > dump.rdb to the command.");
     }
     CopyReport report = new CopyReport("not exported", terminal::problem);
     try (FlotillaClient client = options.connect()) {
       terminal.whenInterrupted("The export is incomplete.");
-      boolean isRdb = format == Format.RDB;
       Copier.copy(
           new StoreSource(
               options.bulk(client),
               KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)),
-              isRdb ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
+              isRdb() ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
               new KeyCountEstimate(options.client(), prefix),
               report),
-          isRdb
-              ? new RdbTarget(terminal.out(), ScratchFiles.ofSystem(), report)
+          isRdb()
+              ? new RdbTarget(
+                  terminal.out(),
+                  format == Format.VALKEY ? RdbDialect.VALKEY : RdbDialect.REDIS,
+                  ScratchFiles.ofSystem(),
+                  report)
               : new JsonTarget(terminal.out(), report),
           options.progress(terminal, "exported"));
     }
     CopyWarnings leftOut = new CopyWarnings(options.client());
     if (prefix.isEmpty()) {
       leftOut.etcdKeys().ifPresent(terminal::problem);
-    } else if (format == Format.RDB) {
+    } else if (isRdb()) {
       leftOut.functionsOutside(prefix).ifPresent(terminal::problem);
     }
     report(report.written());
@@ -116,11 +125,15 @@ public final class ExportCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
+  private boolean isRdb() {
+    return format == Format.RDB || format == Format.VALKEY;
+  }
+
   private void report(long keys) {
     terminal.problem("%,d keys exported".formatted(keys));
     if (keys == 0) {
       PatternHint.print(prefix, terminal, options);
-      if (format == Format.RDB && DatabaseHint.lacksDatabase(prefix)) {
+      if (isRdb() && DatabaseHint.lacksDatabase(prefix)) {
         terminal.problem("note: " + DatabaseHint.TEXT);
       }
     }

@@ -93,13 +93,11 @@ public final class BackupKeySource implements KeySource {
     DataRecord record = stored.record();
     ByteString name = selection.into.concat(stored.name().substring(selection.prefix.size()));
     long nowMillis = clockMillis.getAsLong();
-    long expiry = record.expiresAtMillis();
-    if (expiry != 0 && selection.shiftTtl) {
-      expiry += Math.max(0, nowMillis - selection.atMillis);
-    }
+    long shift = selection.shiftTtl ? Math.max(0, nowMillis - selection.atMillis) : 0;
+    long expiry = record.ownExpiryMillis() == 0 ? 0 : record.ownExpiryMillis() + shift;
     if (record.isTyped() && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
       report.omit(SourceKey.describe(stored.name()), "it was being imported at that time");
-    } else if (expiry != 0 && expiry <= nowMillis) {
+    } else if (!record.isLive(nowMillis - shift)) {
       report.countExpired();
     } else if (name.isEmpty()
         || name.size() > Math.max(stored.name().size(), RedisKeys.MAX_KEY_BYTES)) {
@@ -116,10 +114,22 @@ public final class BackupKeySource implements KeySource {
           selection.asStored ? record.revision() : 0,
           0,
           record.isTyped()
-              ? elements -> read(stored, elements)
+              ? elements -> read(stored, shifting(elements, shift, nowMillis))
               : SourceKey.Value.ofString(record.value()));
     }
     return null;
+  }
+
+  /** Postpones the deadlines of a hash's fields, and leaves out those that have still passed. */
+  private static Consumer<Element> shifting(
+      Consumer<Element> elements, long shift, long nowMillis) {
+    return element -> {
+      if (!(element instanceof Element.Field field) || field.expiresAtMillis() == 0) {
+        elements.accept(element);
+      } else if (!field.hasExpired(nowMillis - shift)) {
+        elements.accept(field.withExpiry(field.expiresAtMillis() + shift));
+      }
+    };
   }
 
   private @Nullable CollectionHeader read(BackupKeys.Key key, Consumer<Element> elements) {

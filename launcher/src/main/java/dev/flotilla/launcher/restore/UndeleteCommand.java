@@ -22,6 +22,7 @@ import dev.flotilla.launcher.offline.CountingTarget;
 import dev.flotilla.launcher.offline.DryRunTarget;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.fsm.StateStorageException;
+import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.OneLine;
@@ -76,7 +77,8 @@ public final class UndeleteCommand implements Callable<Integer> {
 
   private enum Format {
     JSONL,
-    RDB
+    RDB,
+    VALKEY
   }
 
   @Parameters(paramLabel = "TARGET", description = "The backups: a folder, or s3://BUCKET/PREFIX.")
@@ -111,7 +113,8 @@ public final class UndeleteCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "jsonl or rdb. Default: rdb if the file's name ends in .rdb, otherwise jsonl.")
+      description =
+          "jsonl, rdb or valkey. Default: rdb if the file's name ends in .rdb, otherwise jsonl.")
   private @Nullable Format format;
 
   @Option(
@@ -216,7 +219,7 @@ public final class UndeleteCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           path + " exists already.", "Choose another name, or add --overwrite.");
     }
-    boolean isRdb = format == null ? path.toString().endsWith(".rdb") : format == Format.RDB;
+    boolean isRdb = format == null ? path.toString().endsWith(".rdb") : format != Format.JSONL;
     if (isRdb && !scope.into().startsWith(RedisKeys.ROOT)) {
       throw CommandFailure.usage(
           "An RDB file holds only the keys of Redis's databases.",
@@ -234,7 +237,11 @@ public final class UndeleteCommand implements Callable<Integer> {
               copy(
                   sources,
                   isRdb
-                      ? new RdbTarget(out.stream(), scratch, report)
+                      ? new RdbTarget(
+                          out.stream(),
+                          format == Format.VALKEY ? RdbDialect.VALKEY : RdbDialect.REDIS,
+                          scratch,
+                          report)
                       : new JsonTarget(out.stream(), report),
                   report));
       out.commit();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.migration.RedisProcess;
+import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.cluster.StoreTarget;
@@ -29,6 +30,7 @@ import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -44,12 +46,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -76,6 +80,7 @@ final class CutoverTest {
   private final List<String> lines = new ArrayList<>();
   private RespSocket source;
   private RespSocket target;
+  private String url = redis.url();
   private boolean imports;
   private boolean prunes = true;
   private boolean comparesAll;
@@ -117,7 +122,7 @@ final class CutoverTest {
   private MigrationReport copy() throws InterruptedException {
     Host host = new Host();
     RedisScope scope = new RedisScope(null, "", null);
-    RedisEndpoint theirs = new RedisEndpoint(RedisAddress.parse("", redis.url()), RedisTls.DEFAULT);
+    RedisEndpoint theirs = new RedisEndpoint(RedisAddress.parse("", url), RedisTls.DEFAULT);
     RedisEndpoint ours = theirs.at("127.0.0.1", rig.port);
     CopyTarget into = new CopyTarget(imports ? ours : theirs, 1 << 20, 16, imports);
     try (ExchangeConnection exchange =
@@ -221,6 +226,43 @@ final class CutoverTest {
         .containsEntry("comparedAfterStop", 3L)
         .containsEntry("compared", 305L);
     assertEqual(report);
+  }
+
+  /** A field expires every few milliseconds, and a small hash with its last field now and then. */
+  @ParameterizedTest
+  @CsvSource({
+    "REDIS_8_SERVER, true, false",
+    "REDIS_8_SERVER, false, false",
+    "VALKEY_SERVER, true, false",
+    "VALKEY_SERVER, false, true",
+    "REDIS_8_SERVER, true, true",
+    "VALKEY_SERVER, true, true"
+  })
+  void fieldsThatKeepExpiringAreNeitherWritesNorDifferences(
+      String variable, boolean isImport, boolean all) throws Exception {
+    String program = System.getenv().getOrDefault(variable, variable);
+    Assumptions.assumeTrue(Files.exists(Path.of(program)), variable + " names no program");
+    try (RedisProcess later =
+            new RedisProcess(program, temp, FreePorts.base(), "--notify-keyspace-events", "KEA");
+        RespSocket socket = later.connect()) {
+      url = later.url();
+      imports = isImport;
+      comparesAll = all;
+      bypassesPort = true;
+      source = imports ? socket : rig.emptyCluster();
+      target = imports ? rig.emptyCluster() : socket;
+      script(
+          source,
+          "for i = 1, 3000 do redis.call('hsetex', 'large', 'px', 10 * i, 'fields', 1, i, i) end for i = 1, 150 do redis.call('hsetex', 'small' .. i, 'px', 100 * i, 'fields', 1, i, i) end");
+      write(source, "HSETEX large EXAT 4000000000 FIELDS 3 a 1 b 2 c 3");
+      whenReady.add(() ->
+          write(source, "HPERSIST large FIELDS 1 a", "HEXPIREAT large 4100000000 FIELDS 1 b"));
+
+      assertThat(copy().isEqual()).as("%s", lines).isTrue();
+      assertThat(lines).doesNotContain(all ? SHORT : FULL);
+      assertThat(target.call("HEXPIRETIME large FIELDS 3 a b c"))
+          .isEqualTo("*3 :-1 :4100000000 :4000000000");
+    }
   }
 
   @Test

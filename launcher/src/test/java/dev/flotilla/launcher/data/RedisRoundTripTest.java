@@ -22,6 +22,7 @@ import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.dump.CollectionReader;
+import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
 import dev.flotilla.transfer.Copier;
@@ -354,7 +355,7 @@ final class RedisRoundTripTest {
       Copier.copy(
           new StoreSource(
               cluster, KeyInterval.ofPrefix(stored), StoreSource.Mode.FOR_REDIS, () -> 0, report),
-          new RdbTarget(new PrintStream(out), new ScratchFiles(temp), report),
+          new RdbTarget(new PrintStream(out), RdbDialect.REDIS, new ScratchFiles(temp), report),
           CopyProgress.silent());
       assertThat(report.failed()).isEqualTo(problems.size());
     }

@@ -14,6 +14,7 @@ import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
+import dev.flotilla.transfer.resp.FieldDeadlines;
 import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisTls;
@@ -367,7 +368,8 @@ final class RedisImportTest {
             new RedisLink(
                 RedisAddress.parse("", "redis://127.0.0.1:" + port), RedisTls.DEFAULT, 100)) {
       TargetClock clock = new TargetClock(Reply.NULL, () -> 0, 1);
-      List<RespKey> keys = RespKey.open(from, RedisLink.command("events"), clock);
+      List<RespKey> keys =
+          RespKey.open(from, RedisLink.command("events"), clock, FieldDeadlines.IGNORED);
       write("XADD events 2-0 n late");
       assertThat(RespTarget.copy(0, keys, new RespWriter(into, 100, true, clock))).isEmpty();
     }

@@ -20,13 +20,19 @@ public final class RedisProcess implements AutoCloseable {
   private final Process process;
 
   public RedisProcess(Path parent, int port, String... settings) throws IOException {
+    this("redis-server", parent, port, settings);
+  }
+
+  /** Starts another program than the redis-server on the PATH. */
+  public RedisProcess(String program, Path parent, int port, String... settings)
+      throws IOException {
     this.port = port;
     Path folder = Files.createTempDirectory(parent, "redis");
     dump = folder.resolve("dump.rdb");
     Path log = folder.resolve("log");
     // A Sentinel needs a file in which it stores its state.
     String file = Files.createFile(folder.resolve("redis.conf")).toString();
-    List<String> command = new ArrayList<>(List.of("redis-server", file, "--bind", "127.0.0.1"));
+    List<String> command = new ArrayList<>(List.of(program, file, "--bind", "127.0.0.1"));
     command.addAll(List.of("--port", "" + port, "--save", "", "--dir", folder.toString()));
     command.addAll(List.of(settings));
     process =

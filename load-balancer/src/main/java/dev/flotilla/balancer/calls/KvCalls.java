@@ -177,6 +177,7 @@ public final class KvCalls {
           KvAnswer.Keys _,
           KvAnswer.Sums _,
           KvAnswer.Counted _,
+          KvAnswer.Due _,
           KvAnswer.Failed _ ->
           0;
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
@@ -235,7 +236,8 @@ public final class KvCalls {
           KvAnswer.Found _,
           KvAnswer.Keys _,
           KvAnswer.Sums _,
-          KvAnswer.Counted _ ->
+          KvAnswer.Counted _,
+          KvAnswer.Due _ ->
           unexpected(answer);
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> unexpected(answer);
     };

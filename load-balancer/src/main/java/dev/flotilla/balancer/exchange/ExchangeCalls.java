@@ -130,7 +130,7 @@ record ExchangeCalls(
       case KvRequest.Write write ->
           permit.execute(write, options).thenApply(answer -> AnswerFormat.ofWrite(write, answer));
       case KvRequest.Txn txn -> answer(permit.execute(txn, options));
-      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _ ->
+      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ ->
           throw new IllegalArgumentException("an exchange has no " + request.op());
     };
   }

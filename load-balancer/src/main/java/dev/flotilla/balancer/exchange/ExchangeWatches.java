@@ -20,11 +20,15 @@ import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.KeyRange;
 import dev.flotilla.proto.exchange.v1.WatchKeys;
 import dev.flotilla.proto.exchange.v1.WatchUpdate;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.pubsub.ChangeNote;
+import dev.flotilla.redis.view.KeyEvent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -157,13 +161,32 @@ record ExchangeWatches(KeyFeeds feeds) {
           return;
         }
       }
-      // Notes are the Redis port's own, and may hold what the caller has no right to.
-      write(
-          update(
-              changes.stream()
-                  .map(change -> change.hasNote() ? change.toBuilder().clearNote().build() : change)
-                  .toList(),
-              position));
+      write(update(withoutNotes(changes), position));
+    }
+
+    /**
+     * Notes are the Redis port's own, and may hold what the caller has no right to. A live export
+     * only needs to know which writes of a hash are no client's, so those count as expired.
+     */
+    private static List<Event> withoutNotes(List<Event> changes) {
+      List<Event> shown = new ArrayList<>(changes.size());
+      for (Event change : changes) {
+        boolean isExpiry =
+            change.hasNote()
+                && !shown.isEmpty()
+                && shown.getLast().getNoted()
+                && shown.getLast().getValueType() == ValueType.VALUE_TYPE_HASH_VALUE
+                && ChangeNote.decode(change.getNote()).events().stream()
+                    .allMatch(KeyEvent.HEXPIRED::equals);
+        if (isExpiry) {
+          shown.add(shown.removeLast().toBuilder().setExpired(true).build());
+        }
+        shown.add(
+            change.hasNote()
+                ? change.toBuilder().clearNote().setExpired(isExpiry).build()
+                : change);
+      }
+      return shown;
     }
 
     @Override

@@ -202,7 +202,7 @@ public final class Gate {
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
-      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _ -> null;
+      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ -> null;
       case KvRequest.Txn _ ->
           refused(FailureCode.BAD_REQUEST, "a transaction cannot be a part of another request");
     };

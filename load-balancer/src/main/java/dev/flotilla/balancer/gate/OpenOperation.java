@@ -75,7 +75,7 @@ public final class OpenOperation implements OperationRecord {
           open.using(SHARDED, txn.ops().stream().map(OpenOperation::keyOf).toList(), txn.bytes());
       case KvRequest.Scan scan ->
           open.using(SHARDED_RANGE, List.of(scan.range().start()), scan.range().start().size());
-      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _ -> open;
+      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ -> open;
     };
   }
 

@@ -87,7 +87,7 @@ public final class ElementsController {
   private static void describe(Element element, ObjectNode json) {
     switch (element) {
       case Element.Value(ByteString value) -> json.set("value", beginning(value));
-      case Element.Field(ByteString name, ByteString value) -> {
+      case Element.Field(ByteString name, ByteString value, _) -> {
         json.set("name", beginning(name));
         json.set("value", beginning(value));
       }

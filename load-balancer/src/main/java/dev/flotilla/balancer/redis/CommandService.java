@@ -58,7 +58,8 @@ final class CommandService {
                 System::currentTimeMillis,
                 clients.engineLoop(),
                 workers,
-                host.watches()),
+                host.watches(),
+                clients::release),
             host.gate()::certainValueBytes,
             clients.spare().largeJobs.withQuotaRoom(host.quotas()::room),
             clients.metrics());
@@ -84,9 +85,10 @@ final class CommandService {
     return table;
   }
 
-  /** Refreshes cluster-wide Pub/Sub state. Call it once per second, on the engine loop. */
+  /** Does the engine's periodic work. Call it once per second, on the engine loop. */
   void refresh() {
     engine.notifications().refresh();
+    engine.reclaimFields();
     engine.census().share(host.load().knowsOthers());
   }
 

@@ -19,7 +19,6 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.SessionAction;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.syntax.Integers;
@@ -219,7 +218,7 @@ final class ConnectionCommands {
             Reply.bulk("server"),
             Reply.bulk("redis"),
             Reply.bulk("version"),
-            Reply.bulk(RedisRelease.TEXT),
+            Reply.bulk(client.release.get().text),
             Reply.bulk("proto"),
             Reply.integer(version.number()),
             Reply.bulk("id"),

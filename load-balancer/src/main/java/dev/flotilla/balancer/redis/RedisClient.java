@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.RedisSession;
@@ -10,6 +11,7 @@ import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What commands such as CLIENT and HELLO know of a connection. It is confined to {@link #loop}. */
@@ -22,6 +24,7 @@ final class RedisClient {
   final RedisSession session;
   final PortKind port;
   final long connectedNanos;
+  final Supplier<RedisRelease> release;
 
   // Set by CLIENT SETNAME and SETINFO; empty = not set.
   String name = "";
@@ -60,6 +63,7 @@ final class RedisClient {
     this.session =
         new RedisSession(sessions, connection, identity::rights, port == PortKind.STALE_READS);
     this.port = port;
+    this.release = sessions.environment().release();
     this.connectedNanos = sessions.environment().nanoTime();
     this.usedNanos = connectedNanos;
   }

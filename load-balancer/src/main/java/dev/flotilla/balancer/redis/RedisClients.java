@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.resp.RedisRelease;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -87,6 +88,13 @@ final class RedisClients {
 
   int maxConnections() {
     return options.maxConnections();
+  }
+
+  /** The release of Redis that the port announces. Any thread may ask. */
+  RedisRelease release() {
+    return hasLegacyInfo()
+        ? RedisRelease.V7_2
+        : RedisRelease.atLevel(host.router().layout().level());
   }
 
   boolean hasLegacyInfo() {

@@ -15,7 +15,6 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.pubsub.PubSubCommands;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
@@ -104,7 +103,7 @@ final class SentinelCommands {
     List<String> server =
         new ArrayList<>(
             List.of(
-                "redis_version:" + RedisRelease.TEXT,
+                "redis_version:" + clients.release().text,
                 "redis_mode:sentinel",
                 "run_id:" + self.getRunId(),
                 "tcp_port:" + SentinelReplies.hostAndPort(self.getRedisSentinel()).getLast()));

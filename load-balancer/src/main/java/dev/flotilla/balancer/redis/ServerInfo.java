@@ -16,7 +16,6 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.listing.KeyspaceStatistics;
-import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
@@ -232,7 +231,7 @@ final class ServerInfo {
 
   private void server(Viewer client, Lines out) {
     Duration uptime = Duration.ofNanos(clients.uptimeNanos());
-    out.add("redis_version", RedisRelease.TEXT)
+    out.add("redis_version", clients.release().text)
         .add("flotilla_version", host.version())
         .add("redis_mode", "standalone")
         .add("os", System.getProperty("os.name") + " " + System.getProperty("os.arch"))

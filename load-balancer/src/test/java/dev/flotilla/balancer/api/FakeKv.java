@@ -177,7 +177,8 @@ final class FakeKv implements KvService {
                 1_000);
       }
       case KvRequest.Scan scan -> scan(scan);
-      case KvRequest.Count _ -> throw new AssertionError("only the Redis port reads counters");
+      case KvRequest.Count _, KvRequest.DueKeys _ ->
+          throw new AssertionError("only the Redis port sends this");
       case KvRequest.Sizes sizes -> sums(sizes.step());
       case KvRequest.Probe probe -> new KvAnswer.Written(probe.group(), TERM, 0, false);
     };

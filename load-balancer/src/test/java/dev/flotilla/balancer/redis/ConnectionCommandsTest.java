@@ -54,7 +54,7 @@ final class ConnectionCommandsTest {
     assertThat(client.read()).isEqualTo("$-1");
     assertThat(client.read())
         .isEqualTo(
-            "%7 $6 server $5 redis $7 version $5 7.2.4 $5 proto :3 $2 id :1 $4 mode $10 standalone"
+            "%7 $6 server $5 redis $7 version $5 7.4.0 $5 proto :3 $2 id :1 $4 mode $10 standalone"
                 + " $4 role $6 master $7 modules *0");
     assertThat(client.read()).isEqualTo("_");
     assertThat(client.read()).startsWith("*14 ").isEqualTo(client.read());
@@ -182,7 +182,7 @@ final class ConnectionCommandsTest {
     client.call("GET a");
     client.call("GET");
     assertThat(client.call("INFO"))
-        .contains("redis_version:7.2.4\r\n", "maxmemory_policy:noeviction\r\n", "loading:0\r\n")
+        .contains("redis_version:7.4.0\r\n", "maxmemory_policy:noeviction\r\n", "loading:0\r\n")
         .contains("connected_clients:1\r\n", "total_commands_processed:2\r\n", "role:master\r\n")
         .contains("keyspace_misses:1\r\n", "errorstat_ERR:count=1\r\n", "db0:keys=42,")
         .containsPattern("used_memory_human:\\d+\\.\\d\\d[MG]\r\n")

@@ -33,6 +33,7 @@ import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.level.Levels;
@@ -115,6 +116,10 @@ final class TestRedisPort implements AutoCloseable {
     public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
       if (request instanceof KvRequest.Read read && read.key().equals(NotificationSetting.KEY)) {
         return CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
+      }
+      if (request instanceof KvRequest.DueKeys) {
+        return CompletableFuture.completedFuture(
+            new KvAnswer.Due(1, 1, DueKeyPage.getDefaultInstance()));
       }
       if (request instanceof KvRequest.Count) {
         KeyspaceCount.Builder count =

@@ -2,6 +2,7 @@ package dev.flotilla.proto.operation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.PartEdit;
@@ -43,6 +44,9 @@ public enum CommandOperation implements Operation<Command> {
     @Override
     public int level(Command command) {
       Put put = command.getPut();
+      if (FieldExpiry.of(put.getType(), put.getValue()) != null) {
+        return Levels.V0_6;
+      }
       return put.getKeepTtl()
               || put.getTypeValue() != 0
               || put.getExpiresAtMillis() != 0

@@ -64,6 +64,7 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   COUNT("count", Levels.V0_6, false),
+  DUE_KEYS("due_keys", Levels.V0_6, false),
 
   /** None, or one of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
@@ -88,6 +89,7 @@ public enum QueryOperation implements Operation<Query> {
       case UNFINISHED -> UNFINISHED;
       case SIZES -> SIZES;
       case COUNT -> COUNT;
+      case DUE_KEYS -> DUE_KEYS;
       case OP_NOT_SET -> UNKNOWN;
     };
   }

@@ -2,6 +2,7 @@ package dev.flotilla.proto.size;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.ValueType;
 import java.io.IOException;
 
@@ -28,6 +29,9 @@ public final class KeyBytes {
 
   /** The bytes of a root and of its leaves. A root of an unknown form counts alone. */
   public static long ofCollection(ValueType type, ByteString root) {
+    if (FieldExpiry.of(type, root) != null) {
+      return FieldExpiry.BYTES + ofRoot(root.substring(FieldExpiry.BYTES), 1);
+    }
     return ofRoot(root, type == ValueType.VALUE_TYPE_ZSET ? 2 : 1);
   }
 

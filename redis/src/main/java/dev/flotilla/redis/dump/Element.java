@@ -1,6 +1,7 @@
 package dev.flotilla.redis.dump;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import java.util.List;
 
@@ -36,8 +37,29 @@ public sealed interface Element {
     }
   }
 
-  /** Of a hash. */
-  record Field(ByteString name, ByteString value) implements Element {
+  /**
+   * A field of a hash, or of a stream's entry.
+   *
+   * @param expiresAtMillis 0 = never. Valkey allows later deadlines than Redis, and those become
+   *     Redis's latest
+   */
+  record Field(ByteString name, ByteString value, long expiresAtMillis) implements Element {
+    public Field {
+      expiresAtMillis = Math.clamp(expiresAtMillis, 0, HashField.MAX_EXPIRES_AT_MILLIS);
+    }
+
+    public Field(ByteString name, ByteString value) {
+      this(name, value, 0);
+    }
+
+    public Field withExpiry(long atMillis) {
+      return new Field(name, value, atMillis);
+    }
+
+    public boolean hasExpired(long nowMillis) {
+      return expiresAtMillis != 0 && expiresAtMillis <= nowMillis;
+    }
+
     @Override
     public long bytes() {
       return (long) name.size() + value.size();

@@ -2,6 +2,7 @@ package dev.flotilla.redis.dump;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.CollectionHeader;
+import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.Slice;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeHash;
@@ -63,7 +64,7 @@ interface ElementTransfer {
           new ByHash<>(
               () -> TreeHash.open(view, key),
               TreeHash::scan,
-              field -> new Element.Field(field.name(), field.value()),
+              field -> new Element.Field(field.name(), field.value(), field.expiresAtMillis()),
               element -> stored((Element.Field) element));
       case ZSET ->
           new ByHash<>(
@@ -86,8 +87,8 @@ interface ElementTransfer {
     return ((Element.Value) element).value();
   }
 
-  private static TreeHash.Field stored(Element.Field field) {
-    return new TreeHash.Field(field.name(), field.value());
+  private static HashField stored(Element.Field field) {
+    return new HashField(field.name(), field.value(), field.expiresAtMillis());
   }
 
   private static TreeZSet.Scored stored(Element.Scored scored) {

@@ -89,7 +89,7 @@ final class RemoteKey extends TreeView {
     if (read.getStatus() == Status.STATUS_NOT_FOUND) {
       return null;
     }
-    return new Item(KeyType.of(read.getType()), read.getValue(), read.getExpiresAtMillis());
+    return Item.ofStored(read.getType(), read.getValue(), read.getExpiresAtMillis());
   }
 
   /** How often the collection was found changed. */

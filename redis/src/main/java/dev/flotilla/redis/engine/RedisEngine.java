@@ -1,10 +1,12 @@
 package dev.flotilla.redis.engine;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.lane.DirectSets;
+import dev.flotilla.redis.lane.FieldReclaimer;
 import dev.flotilla.redis.lane.LaneContext;
 import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.lane.ReadMemory;
@@ -43,6 +45,7 @@ public final class RedisEngine {
   private final LaneContext laneContext;
   private final LaneScheduler lanes;
   private final IdlePops idlePops;
+  private final FieldReclaimer reclaimer;
 
   /**
    * @param cache the engine loop's read cache
@@ -84,9 +87,20 @@ public final class RedisEngine {
             listing,
             waiters,
             broker,
+            this::noteDeadline,
             newRandom());
     lanes = new LaneScheduler(laneContext);
+    reclaimer = new FieldReclaimer(laneContext, lanes);
     idlePops = new IdlePops(environment, lanes);
+  }
+
+  private void noteDeadline(ByteString key, long inMillis) {
+    reclaimer.expect(key, inMillis);
+  }
+
+  /** Keeps up the removal of expired hash fields. Call it once per second. */
+  public void reclaimFields() {
+    reclaimer.tick();
   }
 
   private RandomGenerator newRandom() {

@@ -19,15 +19,17 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.tree.CollectionScan;
+import dev.flotilla.redis.tree.HashField;
+import dev.flotilla.redis.tree.LiveHashes;
 import dev.flotilla.redis.tree.Picks;
 import dev.flotilla.redis.tree.TreeHash;
-import dev.flotilla.redis.tree.TreeHash.Field;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The family of hashes. */
 public final class HashCommands {
@@ -154,7 +156,12 @@ public final class HashCommands {
   }
 
   private static TreeHash open(CommandContext context, List<ByteString> arguments) {
-    return TreeHash.open(context, arguments.get(1));
+    return LiveHashes.open(context, arguments.get(1));
+  }
+
+  /** Opens the hash for a read whose further arguments are all fields. */
+  private static TreeHash openToRead(CommandContext context, List<ByteString> arguments) {
+    return LiveHashes.openToRead(context, arguments.get(1), arguments.subList(2, arguments.size()));
   }
 
   private static Reply hset(CommandContext context, List<ByteString> arguments) {
@@ -183,6 +190,12 @@ public final class HashCommands {
   private static boolean put(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     return hash.put(requireStorable(context, field), requireStorable(context, value));
+  }
+
+  private static void putKeepingDeadline(
+      CommandContext context, TreeHash hash, ByteString field, ByteString value) {
+    hash.put(
+        requireStorable(context, field), requireStorable(context, value), hash.deadlineOf(field));
   }
 
   private static Reply hsetnx(CommandContext context, List<ByteString> arguments) {
@@ -214,7 +227,7 @@ public final class HashCommands {
     if (increment < 0 ? sum > old : sum < old) {
       throw new CommandError(Errors.OVERFLOW);
     }
-    put(context, hash, arguments.get(2), Integers.format(sum));
+    putKeepingDeadline(context, hash, arguments.get(2), Integers.format(sum));
     hash.save();
     return Reply.integer(sum);
   }
@@ -235,34 +248,42 @@ public final class HashCommands {
       throw new CommandError(Errors.NOT_FINITE);
     }
     ByteString result = sum.format();
-    put(context, hash, arguments.get(2), result);
+    putKeepingDeadline(context, hash, arguments.get(2), result);
     hash.save();
     return Reply.bulk(result);
   }
 
   private static Reply hget(CommandContext context, List<ByteString> arguments) {
-    return Reply.bulk(open(context, arguments).get(arguments.get(2)));
+    return Reply.bulk(openToRead(context, arguments).get(arguments.get(2)));
   }
 
   private static Reply hmget(CommandContext context, List<ByteString> arguments) {
-    TreeHash hash = open(context, arguments);
-    List<Reply> values = new ArrayList<>(arguments.size() - 2);
+    TreeHash hash = openToRead(context, arguments);
+    return values(context, arguments.subList(2, arguments.size()), hash::get);
+  }
+
+  /** Replies with a value for each field, within the job's limits. */
+  static Reply values(
+      CommandContext context,
+      List<ByteString> fields,
+      Function<ByteString, @Nullable ByteString> valueOf) {
+    List<Reply> values = new ArrayList<>(fields.size());
     long bytes = 0;
-    for (ByteString field : new Options(arguments, 2).rest()) {
-      ByteString value = hash.get(field);
+    for (ByteString field : fields) {
+      ByteString value = valueOf.apply(field);
       bytes += value == null ? 0 : value.size();
-      context.limits().requireElements(arguments.size() - 2, bytes);
+      context.limits().requireElements(fields.size(), bytes);
       values.add(Reply.bulk(value));
     }
     return Reply.array(values);
   }
 
   private static Reply hexists(CommandContext context, List<ByteString> arguments) {
-    return Reply.flag(open(context, arguments).get(arguments.get(2)) != null);
+    return Reply.flag(openToRead(context, arguments).get(arguments.get(2)) != null);
   }
 
   private static Reply hstrlen(CommandContext context, List<ByteString> arguments) {
-    ByteString value = open(context, arguments).get(arguments.get(2));
+    ByteString value = openToRead(context, arguments).get(arguments.get(2));
     return Reply.integer(value == null ? 0 : value.size());
   }
 
@@ -275,19 +296,19 @@ public final class HashCommands {
   }
 
   private static Reply hkeys(CommandContext context, List<ByteString> arguments) {
-    return column(open(context, arguments).all(), Field::name);
+    return column(open(context, arguments).all(), HashField::name);
   }
 
   private static Reply hvals(CommandContext context, List<ByteString> arguments) {
-    return column(open(context, arguments).all(), Field::value);
+    return column(open(context, arguments).all(), HashField::value);
   }
 
   private static Reply hrandfield(CommandContext context, List<ByteString> arguments) {
     long count = arguments.size() == 2 ? 1 : Picks.count(arguments, "WITHVALUES");
-    List<Field> picked = open(context, arguments).pick(context.random(), count);
+    List<HashField> picked = open(context, arguments).pick(context.random(), count);
     return switch (arguments.size()) {
       case 2 -> picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst().name());
-      case 3 -> column(picked, Field::name);
+      case 3 -> column(picked, HashField::name);
       default -> Reply.pairs(flatten(picked));
     };
   }
@@ -295,19 +316,19 @@ public final class HashCommands {
   private static Reply hscan(CommandContext context, List<ByteString> arguments) {
     CollectionScan scan = new CollectionScan(arguments);
     TreeHash hash = open(context, arguments);
-    return scan.reply(hash, hash::scan, Field::name, Field::value);
+    return scan.reply(hash, hash::scan, HashField::name, HashField::value);
   }
 
-  private static List<Reply> flatten(List<Field> fields) {
+  private static List<Reply> flatten(List<HashField> fields) {
     List<Reply> flat = new ArrayList<>(2 * fields.size());
-    for (Field field : fields) {
+    for (HashField field : fields) {
       flat.add(Reply.bulk(field.name()));
       flat.add(Reply.bulk(field.value()));
     }
     return flat;
   }
 
-  private static Reply column(List<Field> fields, Function<Field, ByteString> part) {
+  private static Reply column(List<HashField> fields, Function<HashField, ByteString> part) {
     return Reply.array(fields.stream().map(field -> Reply.bulk(part.apply(field))).toList());
   }
 }

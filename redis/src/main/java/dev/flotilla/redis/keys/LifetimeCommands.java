@@ -10,8 +10,10 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
+import dev.flotilla.redis.command.ExpiryCondition;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.command.TimeScale;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -28,43 +30,6 @@ public final class LifetimeCommands {
   private static final Reply ABSENT = Reply.integer(-2);
   private static final Reply NEVER = Reply.integer(-1);
 
-  /** How a command names a time. */
-  private enum Scale {
-    SECONDS(1000, true),
-    MILLIS(1, true),
-    UNIX_SECONDS(1000, false),
-    UNIX_MILLIS(1, false);
-
-    private final long unit;
-    private final boolean relative;
-
-    Scale(long unit, boolean relative) {
-      this.unit = unit;
-      this.relative = relative;
-    }
-
-    long origin(CommandContext context) {
-      return relative ? context.now() : 0;
-    }
-  }
-
-  private enum Condition {
-    NX,
-    XX,
-    GT,
-    LT;
-
-    /** A key without an expiry has 0 as its {@code current} one, which is later than any time. */
-    boolean holds(long current, long wanted) {
-      return switch (this) {
-        case NX -> current == 0;
-        case XX -> current != 0;
-        case GT -> current != 0 && wanted > current;
-        case LT -> current == 0 || wanted < current;
-      };
-    }
-  }
-
   private LifetimeCommands() {}
 
   public static void register(CommandTable.Builder table) {
@@ -76,7 +41,7 @@ public final class LifetimeCommands {
             -3,
             key,
             "Lets a key expire after so many seconds.",
-            expire("expire", Scale.SECONDS),
+            expire("expire", TimeScale.SECONDS),
             WRITE,
             notifies(KeyEvent.EXPIRE),
             FAST)
@@ -85,7 +50,7 @@ public final class LifetimeCommands {
             -3,
             key,
             "Lets a key expire after so many milliseconds.",
-            expire("pexpire", Scale.MILLIS),
+            expire("pexpire", TimeScale.MILLIS),
             WRITE,
             notifies(KeyEvent.EXPIRE),
             FAST)
@@ -94,7 +59,7 @@ public final class LifetimeCommands {
             -3,
             key,
             "Lets a key expire at a time in seconds since 1970.",
-            expire("expireat", Scale.UNIX_SECONDS),
+            expire("expireat", TimeScale.UNIX_SECONDS),
             WRITE,
             notifies(KeyEvent.EXPIRE),
             FAST)
@@ -103,7 +68,7 @@ public final class LifetimeCommands {
             -3,
             key,
             "Lets a key expire at a time in milliseconds since 1970.",
-            expire("pexpireat", Scale.UNIX_MILLIS),
+            expire("pexpireat", TimeScale.UNIX_MILLIS),
             WRITE,
             notifies(KeyEvent.EXPIRE),
             FAST)
@@ -112,7 +77,7 @@ public final class LifetimeCommands {
             2,
             key,
             "Returns the seconds until a key expires.",
-            read(Scale.SECONDS),
+            read(TimeScale.SECONDS),
             READONLY,
             FAST)
         .add(
@@ -120,7 +85,7 @@ public final class LifetimeCommands {
             2,
             key,
             "Returns the milliseconds until a key expires.",
-            read(Scale.MILLIS),
+            read(TimeScale.MILLIS),
             READONLY,
             FAST)
         .add(
@@ -128,7 +93,7 @@ public final class LifetimeCommands {
             2,
             key,
             "Returns when a key expires, in seconds since 1970.",
-            read(Scale.UNIX_SECONDS),
+            read(TimeScale.UNIX_SECONDS),
             READONLY,
             FAST)
         .add(
@@ -136,7 +101,7 @@ public final class LifetimeCommands {
             2,
             key,
             "Returns when a key expires, in milliseconds since 1970.",
-            read(Scale.UNIX_MILLIS),
+            read(TimeScale.UNIX_MILLIS),
             READONLY,
             FAST)
         .add(
@@ -150,12 +115,12 @@ public final class LifetimeCommands {
             FAST);
   }
 
-  private static CommandHandler expire(String command, Scale scale) {
+  private static CommandHandler expire(String command, TimeScale scale) {
     return (context, arguments) -> {
-      Set<Condition> conditions = conditions(arguments);
+      Set<ExpiryCondition> conditions = conditions(arguments);
       long amount = Arguments.integer(arguments.get(2));
       ItemSummary item = context.peek(arguments.get(1));
-      long origin = scale.origin(context);
+      long origin = scale.origin(context::now);
       if (amount > (Long.MAX_VALUE - origin) / scale.unit || amount < Long.MIN_VALUE / scale.unit) {
         throw Errors.invalidExpireTime(command);
       }
@@ -163,7 +128,7 @@ public final class LifetimeCommands {
       if (item == null) {
         return Reply.ZERO;
       }
-      for (Condition condition : conditions) {
+      for (ExpiryCondition condition : conditions) {
         if (!condition.holds(item.expiresAtMillis(), at)) {
           return Reply.ZERO;
         }
@@ -174,32 +139,32 @@ public final class LifetimeCommands {
     };
   }
 
-  private static Set<Condition> conditions(List<ByteString> arguments) {
-    Set<Condition> conditions = EnumSet.noneOf(Condition.class);
+  private static Set<ExpiryCondition> conditions(List<ByteString> arguments) {
+    Set<ExpiryCondition> conditions = EnumSet.noneOf(ExpiryCondition.class);
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
-      Condition condition = options.takeOneOf(List.of(Condition.values()));
+      ExpiryCondition condition = options.takeOneOf(ExpiryCondition.ALL);
       if (condition == null) {
         throw Errors.quoting("ERR Unsupported option ", options.next(), "");
       }
       conditions.add(condition);
     }
-    if (conditions.contains(Condition.NX) && conditions.size() > 1) {
+    if (conditions.contains(ExpiryCondition.NX) && conditions.size() > 1) {
       throw new CommandError("ERR NX and XX, GT or LT options at the same time are not compatible");
     }
-    if (conditions.contains(Condition.GT) && conditions.contains(Condition.LT)) {
+    if (conditions.contains(ExpiryCondition.GT) && conditions.contains(ExpiryCondition.LT)) {
       throw new CommandError("ERR GT and LT options at the same time are not compatible");
     }
     return conditions;
   }
 
-  private static CommandHandler read(Scale scale) {
+  private static CommandHandler read(TimeScale scale) {
     return (context, arguments) -> {
       ItemSummary item = context.peek(arguments.get(1));
       if (item == null || item.expiresAtMillis() == 0) {
         return item == null ? ABSENT : NEVER;
       }
-      long millis = Math.max(0, item.expiresAtMillis() - scale.origin(context));
+      long millis = Math.max(0, item.expiresAtMillis() - scale.origin(context::now));
       return Reply.integer(Long.divideUnsigned(millis + scale.unit / 2, scale.unit));
     };
   }

@@ -8,6 +8,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.tree.LiveHashes;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeList;
@@ -47,7 +48,7 @@ public final class ObjectCommands {
             "OBJECT|ENCODING key",
             3,
             key,
-            "Names the form in which Redis 7.2 would keep such a value.",
+            "Names the form in which Redis 7.4 would keep such a value.",
             ObjectCommands::encoding,
             READONLY)
         .add(
@@ -93,13 +94,7 @@ public final class ObjectCommands {
           case LIST ->
               TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? COMPACT : "quicklist";
           case SET -> ofSet(TreeMembers.open(context, key));
-          case HASH ->
-              isSmall(
-                      TreeHash.open(context, key),
-                      MAX_FIELDS,
-                      field -> isShort(field.name()) && isShort(field.value()))
-                  ? COMPACT
-                  : "hashtable";
+          case HASH -> ofHash(LiveHashes.open(context, key));
           case ZSET ->
               isSmall(TreeZSet.open(context, key), MAX_MEMBERS, scored -> isShort(scored.member()))
                   ? COMPACT
@@ -110,6 +105,13 @@ public final class ObjectCommands {
 
   private static String ofShortString(@Nullable Item item) {
     return item != null && Integers.parse(item.value()).isPresent() ? "int" : "embstr";
+  }
+
+  private static String ofHash(TreeHash hash) {
+    if (!isSmall(hash, MAX_FIELDS, field -> isShort(field.name()) && isShort(field.value()))) {
+      return "hashtable";
+    }
+    return hash.hasDeadlines() ? "listpackex" : COMPACT;
   }
 
   private static String ofSet(TreeMembers set) {

@@ -3,7 +3,6 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyType;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +51,12 @@ final class BatchKey {
 
   long changeRevision;
 
+  /** The time of the key's group at the first read that has told it; 0 = unknown. */
+  long clockMillis;
+
+  /** For a speculative read, an estimate of that time which errs on the late side. */
+  long estimatedMillis;
+
   /** Whether a large job has asked for the lock of the key. */
   boolean isLocked;
 
@@ -83,6 +88,9 @@ final class BatchKey {
   /** Whether a client that tracks keys has read a version that this run wrote. */
   boolean trackedAfterWrite;
 
+  /** Whether a job has written the key without recording its events. */
+  boolean hasUntracedWrite;
+
   /** How many jobs have used the key. */
   int uses;
 
@@ -96,6 +104,16 @@ final class BatchKey {
     return request > 0;
   }
 
+  /** The first time stays, so that no field expires in the middle of a MULTI or script. */
+  void noteClock(long groupMillis) {
+    clockMillis = clockMillis == 0 ? groupMillis : clockMillis;
+  }
+
+  /** {@link #clockMillis} if known, or else its estimate; 0 = neither. */
+  long roughMillis() {
+    return clockMillis != 0 ? clockMillis : estimatedMillis;
+  }
+
   /** Takes a record of the cache in place of a read. */
   void take(CachedRecord record, int number) {
     request = number;
@@ -103,7 +121,7 @@ final class BatchKey {
     mayHaveParts = record.mayHaveParts();
     stored =
         record.isPresent()
-            ? new Item(KeyType.of(record.type()), record.value(), record.expiresAtMillis())
+            ? Item.ofStored(record.type(), record.value(), record.expiresAtMillis())
             : null;
   }
 
@@ -141,6 +159,7 @@ final class BatchKey {
     checked = false;
     seen = false;
     trackedAfterWrite = false;
+    hasUntracedWrite = false;
     uses = 0;
     lastJob = 0;
   }

@@ -152,7 +152,8 @@ final class BatchWorkspace {
 
   void endJob(Job ended) {
     if (isPlainRead) {
-      ended.result.independent = !writes.hasWritten() && linearizeRead(ended.source);
+      sawUncommitted |= writes.hasWritten(); // a read writes when fields are due
+      ended.result.independent = linearizeRead(ended.source);
     } else if (ended.isCompound() || !writes.hasWritten()) {
       atCommit.add(ended.source); // a later read may overtake only a single write
     }
@@ -308,6 +309,16 @@ final class BatchWorkspace {
     reads.wantClock();
     miss();
     return context.wallMillis();
+  }
+
+  /** The time of one key's group. Another group's wrong clock must not expire the key's fields. */
+  long clockOf(BatchKey key) {
+    if (key.clockMillis != 0) {
+      return key.clockMillis;
+    }
+    reads.want(key);
+    missKey();
+    return key.estimatedMillis != 0 ? key.estimatedMillis : context.wallMillis();
   }
 
   /** The size of what was read and written, and of the collections that were opened. */

@@ -177,11 +177,10 @@ final class CommitPlan {
     for (BatchKey key : reads.keys()) {
       if (key.version != null) {
         Map<Long, BatchKey.Edit> edits = key.version.edits();
-        Item item = key.version.item();
         if (edits != null) {
           edits.forEach((number, edit) -> cachePart(context.cache, key, number, edit.after()));
         }
-        context.waiters.changed(key.name, item == null ? null : item.type());
+        context.announce(key);
       }
     }
   }

@@ -46,6 +46,8 @@ class DatabaseView implements KeyView {
     }
     if (access != null && access.trace != null) {
       access.trace.open(opened, write);
+    } else {
+      opened.hasUntracedWrite |= write;
     }
     return opened;
   }

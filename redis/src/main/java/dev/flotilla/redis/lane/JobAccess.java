@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the rights for each access of a job to a key, and accounts for the access. */
 final class JobAccess {
-  /** Null unless client tracking or keyspace notifications need it. */
-  final @Nullable JobTrace trace;
+  /** Null unless client tracking, keyspace notifications or an expiry of fields need it. */
+  @Nullable JobTrace trace;
 
   KeyRights rights = KeyRights.ALL;
   boolean countsLookups;
@@ -32,13 +32,32 @@ final class JobAccess {
     this.workspace = workspace;
     this.result = job.result;
     boolean notifies = workspace.context.notifications.wantsNotes() && job.mayWrite();
-    this.trace = notifies || job.source.tracksKeys ? new JobTrace(workspace, job) : null;
+    this.trace =
+        notifies || job.source.tracksKeys || job.source.isReclaimer
+            ? new JobTrace(workspace, job)
+            : null;
   }
 
   void begin(Invocation next) {
     command = next;
     declaredKeys = null;
     rights = next.rights();
+  }
+
+  /** Runs the write that expires a key's fields, which is not the caller's. */
+  void expireFields(Job job, BatchKey key, Runnable write) {
+    if (trace == null) {
+      trace = new JobTrace(workspace, job);
+    }
+    KeyRights ofCaller = rights;
+    rights = KeyRights.ALL;
+    try {
+      write.run();
+    } finally {
+      rights = ofCaller;
+    }
+    workspace.space.noteExpiry();
+    trace.fieldsExpired(key);
   }
 
   void require(ByteString name, boolean write) {

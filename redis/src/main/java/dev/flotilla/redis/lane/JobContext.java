@@ -8,6 +8,7 @@ import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.large.ReplyPredictor;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.pubsub.PubSubCommands;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Channels;
@@ -47,7 +48,6 @@ final class JobContext extends DatabaseView implements CommandContext {
   private final JobResult result;
   private final JobAccess access;
   private final QuotaJudge quotas;
-  private final @Nullable JobTrace trace;
   private @Nullable RandomGenerator random;
   private final @Nullable ReplyPredictor predictor;
   private boolean inScript;
@@ -59,7 +59,6 @@ final class JobContext extends DatabaseView implements CommandContext {
     this.result = job.result;
     this.access = access;
     this.quotas = quotas;
-    this.trace = access.trace;
     this.predictor =
         workspace.memory == null ? null : new ReplyPredictor(workspace.reads.keys().size());
   }
@@ -146,8 +145,8 @@ final class JobContext extends DatabaseView implements CommandContext {
             ? handleWithWaits(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
     quotas.note(spec, workspace, start);
-    if (trace != null && !(reply instanceof Reply.Failure)) {
-      trace.end(spec, arguments, database());
+    if (access.trace != null && !(reply instanceof Reply.Failure)) {
+      access.trace.end(spec, arguments, database());
     }
     workspace.writes.release(start);
     return reply;
@@ -158,8 +157,8 @@ final class JobContext extends DatabaseView implements CommandContext {
       List<ByteString> arguments,
       @Nullable PlainSet set,
       WriteBuffer.Savepoint start) {
-    if (trace != null) {
-      trace.begin(access.countsLookups);
+    if (access.trace != null) {
+      access.trace.begin(access.countsLookups);
     }
     try {
       if (set == null) {
@@ -187,8 +186,8 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   private void forgetTrace() {
-    if (trace != null) {
-      trace.begin(false);
+    if (access.trace != null) {
+      access.trace.begin(false);
     }
   }
 
@@ -428,8 +427,8 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void report(ByteString key, KeyEvent event) {
-    if (trace != null) {
-      trace.report(RedisKeys.of(database(), key), event);
+    if (access.trace != null) {
+      access.trace.report(RedisKeys.of(database(), key), event);
     }
   }
 
@@ -446,6 +445,38 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public long roughNow() {
     return workspace.reads.roughMillis() != 0 ? workspace.reads.roughMillis() : now();
+  }
+
+  @Override
+  public long clockOf(ByteString key) {
+    return workspace.clockOf(workspace.use(prefix.concat(key)));
+  }
+
+  @Override
+  public boolean isDue(ByteString key, long deadlineMillis) {
+    BatchKey used = workspace.use(prefix.concat(key));
+    long leftMillis = deadlineMillis - used.roughMillis();
+    workspace.context.deadlines.accept(used.name, leftMillis);
+    return (used.roughMillis() == 0 || leftMillis <= 0)
+        && deadlineMillis <= workspace.clockOf(used);
+  }
+
+  @Override
+  public void expireFields(ByteString key, Runnable write) {
+    access.expireFields(job, workspace.use(prefix.concat(key)), write);
+  }
+
+  @Override
+  public void requireLevel(int level, String subject) {
+    int present = workspace.context.router.layout().level();
+    if (present < level) {
+      throw new CommandError((Reply.Failure) EngineErrors.needsLevel(subject, level, present));
+    }
+  }
+
+  @Override
+  public RedisRelease release() {
+    return workspace.context.environment.release().get();
   }
 
   @Override

@@ -15,6 +15,9 @@ public final class JobSource {
   /** Marks the connection's changes for CLIENT TRACKING NOLOOP; 0 = no mark. */
   long origin;
 
+  /** True for the jobs that remove expired fields, which have no client. */
+  boolean isReclaimer;
+
   /** The part of the memory for large jobs that the connection's commands take already. */
   public volatile long largeInputBytes;
 

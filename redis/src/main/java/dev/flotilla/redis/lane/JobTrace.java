@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one run of a job has read and changed. It is kept only for a connection that tracks keys, or
- * while notifications are asked for.
+ * What one run of a job has read and changed. It is kept only for a connection that tracks keys,
+ * for a job that expires fields, or while notifications are asked for.
  */
 final class JobTrace {
 
@@ -40,7 +40,12 @@ final class JobTrace {
 
   private final Map<BatchKey, List<KeyEvent>> changed = new LinkedHashMap<>();
   private final Map<BatchKey, Before> ofCommand = new LinkedHashMap<>();
+
+  /** The events of the expiries that the running command has found due. They precede its own. */
+  private final Map<BatchKey, List<KeyEvent>> expiries = new LinkedHashMap<>();
+
   private boolean onlyReads;
+  private boolean hasExpiredFields;
 
   JobTrace(BatchWorkspace workspace, Job job) {
     this.job = job;
@@ -71,6 +76,7 @@ final class JobTrace {
   void begin(boolean isRead) {
     onlyReads = isRead;
     ofCommand.clear();
+    expiries.clear();
   }
 
   void open(BatchKey key, boolean write) {
@@ -99,9 +105,20 @@ final class JobTrace {
     before(workspace.reads.key(name)).reported.add(event);
   }
 
+  void fieldsExpired(BatchKey key) {
+    hasExpiredFields = true;
+    ofCommand.remove(key);
+    expiries.put(
+        key,
+        key.current() == null
+            ? List.of(KeyEvent.HEXPIRED, KeyEvent.DEL)
+            : List.of(KeyEvent.HEXPIRED));
+  }
+
   /** Records the events of a command that has succeeded. */
   @SuppressWarnings("ReferenceEquality") // each write makes a version, even an equal one
   void end(CommandSpec spec, List<ByteString> arguments, int database) {
+    expiries.forEach(this::add);
     CommandTrait.Notifies row = spec.notifies();
     BatchKey first =
         row != null && row.always()
@@ -177,16 +194,26 @@ final class JobTrace {
       return Map.of();
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
+    // A live export tells an expiry from a client's write by its note, which must then be complete.
+    boolean hasExpiry =
+        traces.stream().anyMatch(trace -> trace.hasExpiredFields || trace.job.source.isReclaimer);
     for (JobTrace trace : traces) {
       JobSource source = trace.job.source;
-      if (source.origin != 0 || trace.workspace.context.notifications.wantsNotes()) {
-        trace.changed.forEach((key, events) ->
-            notes.computeIfAbsent(key, _ -> newNote(key, source, traces)).events().addAll(events));
-      }
+      boolean isWanted = source.origin != 0 || trace.workspace.context.notifications.wantsNotes();
+      trace.changed.forEach((key, events) -> {
+        if (isWanted || (hasExpiry && !key.hasUntracedWrite)) {
+          notes.computeIfAbsent(key, _ -> newNote(key, source, traces)).events().addAll(events);
+        }
+      });
     }
     Map<BatchKey, ByteString> encoded = new LinkedHashMap<>();
-    notes.forEach((key, note) -> encoded.put(key, note.encode()));
+    notes.forEach((key, note) -> encoded.put(key, withoutOriginIfExpired(note).encode()));
     return encoded;
+  }
+
+  /** NOLOOP hides a connection's own writes from it, and an expiry is not one of them. */
+  private static ChangeNote withoutOriginIfExpired(ChangeNote note) {
+    return note.events().contains(KeyEvent.HEXPIRED) ? new ChangeNote(0, note.events()) : note;
   }
 
   /** A note names its connection only if no other connection of the batch has used the key. */

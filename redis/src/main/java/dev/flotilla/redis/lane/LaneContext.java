@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.command.CommandTable;
@@ -18,9 +19,11 @@ import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.LargeMemory;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
+import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.Slots;
 import java.util.function.IntSupplier;
+import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
 
 /** The services and caches that the lanes of one balancer share. */
@@ -39,6 +42,10 @@ public final class LaneContext {
   final Channels channels;
   final NotificationSetting notifications;
   final RandomGenerator random;
+
+  /** Hears, on any thread, of a key and the milliseconds until it has fields to remove. */
+  final ObjLongConsumer<ByteString> deadlines;
+
   final PageCache cache = new PageCache(CACHE_BYTES);
   final RollCalls records;
   final SpeculativeReads speculation;
@@ -57,6 +64,7 @@ public final class LaneContext {
       DatabaseListing listing,
       Waiters waiters,
       Broker broker,
+      ObjLongConsumer<ByteString> deadlines,
       RandomGenerator random) {
     this.router = router;
     this.table = table;
@@ -70,6 +78,7 @@ public final class LaneContext {
     this.channels = broker.channels();
     this.notifications = broker.notifications();
     this.random = random;
+    this.deadlines = deadlines;
     this.records = records;
     this.speculation = new SpeculativeReads(records);
   }
@@ -92,6 +101,18 @@ public final class LaneContext {
 
   void after(long delayNanos, Runnable task) {
     environment.after(delayNanos, environment.loop(), task);
+  }
+
+  /**
+   * Tells the blocked commands and the removal of expired fields that a commit has written a key.
+   */
+  void announce(BatchKey key) {
+    Item item = key.current();
+    waiters.changed(key.name, item == null ? null : item.type());
+    FieldExpiry fields = item == null ? null : item.fieldExpiry();
+    if (fields != null && fields.dueAt() != 0) {
+      deadlines.accept(key.name, key.roughMillis() == 0 ? 0 : fields.dueAt() - key.roughMillis());
+    }
   }
 
   int groupOf(ByteString key) {

@@ -177,9 +177,8 @@ final class LargeCommit {
   /** Tells the caches and the blocked commands of the commit. */
   void announce() {
     for (BatchKey key : written) {
-      Item item = key.current();
       context.speculation.forget(key.name);
-      context.waiters.changed(key.name, item == null ? null : item.type());
+      context.announce(key);
     }
     run.succeeded();
   }

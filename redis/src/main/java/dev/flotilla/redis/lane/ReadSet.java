@@ -3,6 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.Lookup;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Read;
@@ -15,7 +16,6 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -221,6 +221,9 @@ final class ReadSet {
           requests++;
         }
         key.speculative = true;
+        if (FieldExpiry.of(record.type(), record.value()) != null) {
+          key.estimatedMillis = speculation.latestMillis(key.name);
+        }
         take(key, record);
       }
     }
@@ -252,6 +255,7 @@ final class ReadSet {
     clockMillis = Math.max(clockMillis, lookup.groupMillis());
     for (int i = 0; i < named.size(); i++) {
       BatchKey key = named.get(i);
+      key.noteClock(lookup.groupMillis(i));
       if (!key.isRead()) {
         take(key, lookup.record(i));
       }
@@ -353,15 +357,14 @@ final class ReadSet {
   private void accept(BatchKey key, CommandResult result) {
     boolean present = result.getStatus() == Status.STATUS_OK;
     clockMillis = Math.max(clockMillis, result.getClockMillis());
+    key.noteClock(result.getClockMillis());
     if (!key.isRead()) {
       key.request = requests;
       key.changeRevision = revisionOf(result);
       if (present) {
-        KeyType type = KeyType.of(result.getType());
+        Item item = Item.ofStored(result.getType(), result.getValue(), result.getExpiresAtMillis());
         boolean drops = wantsOnlyTinyValue(key) && result.getValue().size() > TINY_VALUE_BYTES;
-        key.stored =
-            new Item(
-                type, drops ? ByteString.EMPTY : result.getValue(), result.getExpiresAtMillis());
+        key.stored = drops ? new Item(item.type(), ByteString.EMPTY, item.expiresAtMillis()) : item;
         key.leftOutBytes = drops ? result.getValue().size() : result.getValueBytes();
         bytes += key.stored.value().size();
       }

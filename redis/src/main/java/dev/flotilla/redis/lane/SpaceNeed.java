@@ -37,6 +37,10 @@ final class SpaceNeed {
     grows |= !commandMakesRoom;
   }
 
+  void noteExpiry() {
+    shrinks = true;
+  }
+
   boolean makesRoom() {
     return shrinks && !grows;
   }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.RedisKeys;
@@ -61,16 +62,17 @@ final class SpeculativeReads {
       forget(key.name);
       return;
     }
+    FieldExpiry fields = item == null ? null : item.fieldExpiry();
     cache.remember(
         key.name,
         item == null
             ? CachedRecord.ABSENT
             : new CachedRecord(
                 item.type().stored(),
-                item.value(),
+                fields == null ? item.value() : fields.replaceIn(item.value()),
                 0,
                 changeRevision,
-                item.expiresAtMillis(),
+                fields == null ? item.expiresAtMillis() : fields.endsAt(),
                 key.mayKeepParts()));
   }
 

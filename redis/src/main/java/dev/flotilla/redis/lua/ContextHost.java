@@ -2,6 +2,7 @@ package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.lua.library.ScriptHost;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
@@ -77,5 +78,10 @@ final class ContextHost implements ScriptHost {
   @Override
   public boolean mustBeBrief() {
     return context.mustBeBrief();
+  }
+
+  @Override
+  public RedisRelease release() {
+    return context.release();
   }
 }

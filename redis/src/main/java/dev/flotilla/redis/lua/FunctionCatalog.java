@@ -5,6 +5,7 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.lua.library.FunctionRegistry;
 import dev.flotilla.redis.lua.library.FunctionRegistry.Declaration;
 import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -91,11 +92,11 @@ final class FunctionCatalog {
 
   /** By name, and so are their functions. It reads all that a change needs. */
   NavigableMap<String, Library> libraries() {
-    List<TreeHash.Field> fields = hash.all();
+    List<HashField> fields = hash.all();
     requireRead();
     NavigableMap<String, Library> libraries = new TreeMap<>();
     List<Entry> functions = new ArrayList<>();
-    for (TreeHash.Field field : fields) {
+    for (HashField field : fields) {
       String name = ScriptText.of(field.name());
       if (name.startsWith(LIBRARY)) {
         String library = name.substring(LIBRARY.length());

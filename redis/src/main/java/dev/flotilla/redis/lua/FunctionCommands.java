@@ -191,7 +191,7 @@ public final class FunctionCommands {
     if (!replaces && catalog.source(source.name()) != null) {
       throw exists("'" + source.name() + "'");
     }
-    libraries.store(catalog, List.of(source), context.mustBeBrief());
+    libraries.store(catalog, List.of(source), context.mustBeBrief(), context.release());
     return Reply.bulk(source.name());
   }
 
@@ -229,7 +229,7 @@ public final class FunctionCommands {
         throw exists(source.name());
       }
     }
-    libraries.store(catalog, sources, context.mustBeBrief());
+    libraries.store(catalog, sources, context.mustBeBrief(), context.release());
     if (policy == Policy.FLUSH) {
       context.auditMassDeletion("FUNCTION RESTORE with FLUSH");
     }

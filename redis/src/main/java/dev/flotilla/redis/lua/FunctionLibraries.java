@@ -1,8 +1,10 @@
 package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.lua.FunctionCatalog.Library;
 import dev.flotilla.redis.lua.library.ScriptText;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NeedsMoreTime;
@@ -45,7 +47,11 @@ public final class FunctionLibraries {
    */
   public String replace(KeyView view, ByteString key, ByteString text) {
     LibrarySource source = LibrarySource.of(text);
-    store(FunctionCatalog.open(view, key), List.of(source), false);
+    store(
+        FunctionCatalog.open(view, key),
+        List.of(source),
+        false,
+        RedisRelease.atLevel(Levels.NEWEST));
     return source.name();
   }
 
@@ -55,7 +61,11 @@ public final class FunctionLibraries {
    * @param sources with different names
    * @param brief whether it must throw {@link NeedsMoreTime} instead of computing for long
    */
-  void store(FunctionCatalog catalog, Collection<LibrarySource> sources, boolean brief) {
+  void store(
+      FunctionCatalog catalog,
+      Collection<LibrarySource> sources,
+      boolean brief,
+      RedisRelease release) {
     Map<String, Library> kept = catalog.libraries();
     for (LibrarySource source : sources) {
       Library old = kept.remove(source.name());
@@ -69,7 +79,8 @@ public final class FunctionLibraries {
     }
     for (LibrarySource source : sources) {
       catalog.add(
-          new Library(source.name(), source.text(), compiled(source.text()).functions(brief)));
+          new Library(
+              source.name(), source.text(), compiled(source.text()).functions(brief, release)));
     }
     catalog.save();
   }

@@ -10,6 +10,7 @@ import dev.flotilla.redis.lua.vm.LuaCode;
 import dev.flotilla.redis.lua.vm.LuaCompiler;
 import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.ScriptLimitException;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.NeedsMoreTime;
@@ -41,10 +42,10 @@ record LuaLibrary(ByteString source, LuaCode code) {
    * @param brief whether it must throw {@link NeedsMoreTime} instead of computing for long
    * @throws CommandError if it registers none, or fails to
    */
-  List<FunctionRegistry.Declaration> functions(boolean brief) {
+  List<FunctionRegistry.Declaration> functions(boolean brief, RedisRelease release) {
     List<FunctionRegistry.Declaration> functions;
     try {
-      functions = ScriptRun.declarations(code, brief);
+      functions = ScriptRun.declarations(code, brief, release);
     } catch (ScriptLimitException e) {
       if (brief) {
         throw NeedsMoreTime.INSTANCE;

@@ -132,7 +132,9 @@ final class KeyEvents implements StandingWatch.User {
           sendKeyevent(database, event, key);
         }
       }
-      if (!asksForDel && change.getType() == Event.EventType.DELETE && !change.getExpired()) {
+      if (!asksForDel
+          && change.getType() == Event.EventType.DELETE
+          && (!change.getExpired() || change.getEmptied())) {
         sendKeyevent(database, KeyEvent.DEL, key);
       }
     }
@@ -150,7 +152,9 @@ final class KeyEvents implements StandingWatch.User {
       return List.of(change.getValueType() == 0 ? KeyEvent.SET : KeyEvent.RESTORE);
     }
     if (change.getExpired()) {
-      return List.of(KeyEvent.EXPIRED);
+      return change.getEmptied()
+          ? List.of(KeyEvent.HEXPIRED, KeyEvent.DEL)
+          : List.of(KeyEvent.EXPIRED);
     }
     return change.getEvicted() ? List.of(KeyEvent.EVICTED, KeyEvent.DEL) : List.of(KeyEvent.DEL);
   }

@@ -79,7 +79,8 @@ public final class JobGrowth {
     if (Objects.equals(valueOf(before), valueOf(after))) {
       return;
     }
-    removes = true;
+    // A field's new deadline removes nothing, so it must not excuse the rest of its job.
+    removes |= command.group() != CommandGroup.HASH || lengthOf(after) < lengthOf(before);
     releasesLock |= after == null && isLock(before);
     if (before == null || ON_WHOLE_KEYS.contains(command.group())) {
       return;

@@ -14,6 +14,7 @@ import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.WholeValue;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.LiveHashes;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -45,7 +46,7 @@ public final class DumpCommands {
             "DUMP key",
             2,
             KeyPositions.FIRST,
-            "Returns a key's value in the form that RESTORE takes, here and in Redis 7.0 or later.",
+            "Returns a key's value in the form that RESTORE takes, here and in Redis 7.0 or later. Fields that expire need Redis 7.4.",
             DumpCommands::dump,
             CommandFlag.READONLY)
         .add(
@@ -68,6 +69,10 @@ public final class DumpCommands {
   private static Reply dump(CommandContext context, List<ByteString> arguments) {
     ByteString key = arguments.get(1);
     Item item = context.get(key);
+    if (item != null && item.fieldExpiry() != null) {
+      LiveHashes.open(context, key); // expires the fields that are due
+      item = context.get(key);
+    }
     if (item == null) {
       return Reply.NULL;
     }
@@ -83,7 +88,11 @@ public final class DumpCommands {
         throw new LimitExceeded("ERR the key cannot be dumped: " + problem);
       }
       return Reply.bulk(
-          RdbPayload.write(out -> value.writeTo(out.u8(value.code()), whole.header())));
+          RdbPayload.write(
+              value.hasDeadlines() ? RdbPayload.VERSION_WITH_DEADLINES : RdbPayload.VERSION,
+              out ->
+                  value.writeTo(
+                      out.u8(value.code(RdbDialect.REDIS)), whole.header(), RdbDialect.REDIS)));
     }
   }
 
@@ -119,7 +128,7 @@ public final class DumpCommands {
       throw Errors.invalidExpireTime("restore");
     }
     try {
-      WholeValue value = read(context, arguments.get(3));
+      WholeValue value = read(context, key, arguments.get(3));
       context.delete(key);
       value.write(context, key);
     } catch (RdbException | DumpException e) {
@@ -131,14 +140,14 @@ public final class DumpCommands {
     return Reply.OK;
   }
 
-  private static WholeValue read(CommandContext context, ByteString bytes) {
+  private static WholeValue read(CommandContext context, ByteString key, ByteString bytes) {
     context.charge(bytes.size());
     RdbPayload payload =
         RdbPayload.check(bytes)
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
     RdbInput in = context.limits().isLarge() ? payload.largeBody() : payload.body();
     RdbValueReader reader =
-        new RdbValueReader(in, payload.version(), limits(context), context.now());
+        new RdbValueReader(in, payload.version(), limits(context), context.clockOf(key));
     int code = in.u8();
     List<Element> elements = new ArrayList<>();
     long[] size = {0};
@@ -157,13 +166,16 @@ public final class DumpCommands {
                   context.limits().requireElements(elements.size(), size[0] - bytes.size() / 3);
                 }
               }
+              if (element instanceof Element.Field field && field.expiresAtMillis() != 0) {
+                context.requireLevel(Levels.V0_6, "a field that expires");
+              }
               elements.add(element);
             });
     if (value.problem() != null) {
       throw new CommandError("ERR the value cannot be restored: " + value.problem());
     }
-    require(!value.hasExpiringFields(), "ERR the value cannot be restored: fields of it expire");
-    if (value.isEmpty() || !in.isAtEnd()) {
+
+    if ((value.isEmpty() && !value.hasExpiredFields()) || !in.isAtEnd()) {
       throw in.damaged(value.isEmpty() ? "it has no elements" : "more follows its end");
     }
     return new WholeValue(reader.typeOf(code), elements, value.header());

@@ -15,7 +15,7 @@ final class ElementOutlet {
   private final Consumer<Element> receiver;
   private long count;
   private @Nullable String problem;
-  private boolean hasExpiringFields;
+  private boolean hasExpiredFields;
 
   ElementOutlet(RdbLimits limits, Consumer<Element> receiver) {
     this.limits = limits;
@@ -44,9 +44,8 @@ final class ElementOutlet {
     }
   }
 
-  void addWithoutItsExpiry(Element.Field field) {
-    hasExpiringFields = true;
-    add(field);
+  void skipExpiredField() {
+    hasExpiredFields = true;
   }
 
   void refuse(String reason) {
@@ -58,6 +57,6 @@ final class ElementOutlet {
   }
 
   RdbValue end(@Nullable CollectionHeader header) {
-    return new RdbValue(count, header, problem, hasExpiringFields);
+    return new RdbValue(count, header, problem, hasExpiredFields);
   }
 }

@@ -5,21 +5,26 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an RDB file that Redis 7.0 and later load. Until {@link #finish} it has no end, so no
- * Redis takes a part of it. Methods may throw {@link UncheckedIOException}.
+ * Writes an RDB file in one {@link RdbDialect}. Until {@link #finish} it has no end, so no Redis
+ * takes a part of it. Methods may throw {@link UncheckedIOException}.
  */
 public final class RdbFileWriter {
   private static final int HELD_BYTES = 128 << 10;
 
   private final RdbOutput out;
+  private final RdbDialect dialect;
   private long checksum;
   private int database = -1;
 
   public RdbFileWriter(OutputStream file) {
+    this(file, RdbDialect.REDIS);
+  }
+
+  public RdbFileWriter(OutputStream file, RdbDialect dialect) {
+    this.dialect = dialect;
     OutputStream summed =
         new FilterOutputStream(file) {
           @Override
@@ -29,7 +34,13 @@ public final class RdbFileWriter {
           }
         };
     out = new RdbOutput(summed, HELD_BYTES);
-    out.bytes(ByteString.copyFromUtf8(String.format(Locale.ROOT, "REDIS%04d", RdbPayload.VERSION)));
+    // The header leaves before any deadline is known. Redis loads each type that it knows under any
+    // version, and refuses a file with another type.
+    out.bytes(
+        ByteString.copyFromUtf8(
+            dialect == RdbDialect.REDIS
+                ? "REDIS00" + RdbPayload.VERSION
+                : "VALKEY0" + RdbPayload.FIRST_OF_VALKEY));
   }
 
   public void library(ByteString source) {
@@ -53,7 +64,7 @@ public final class RdbFileWriter {
     if (expiresAtMillis != 0) {
       out.u8(RdbCodes.EXPIRY_MILLIS).littleEndian(expiresAtMillis, Long.BYTES);
     }
-    value.writeTo(out.u8(value.code()).string(name), header);
+    value.writeTo(out.u8(value.code(dialect)).string(name), header, dialect);
   }
 
   public void finish() {

@@ -9,6 +9,9 @@ public final class RdbPayload {
   /** Redis 7.0's, which all later releases of Redis and Valkey read. */
   static final int VERSION = 10;
 
+  /** Redis 7.4's, the first with hash fields that expire. */
+  static final int VERSION_WITH_DEADLINES = 12;
+
   /** Valkey counts from here, and gives some of Redis's later codes another meaning. */
   static final int FIRST_OF_VALKEY = 80;
 
@@ -29,9 +32,13 @@ public final class RdbPayload {
   }
 
   public static ByteString write(Consumer<RdbOutput> body) {
+    return write(VERSION, body);
+  }
+
+  static ByteString write(int version, Consumer<RdbOutput> body) {
     RdbOutput out = new RdbOutput();
     body.accept(out);
-    out.littleEndian(VERSION, VERSION_BYTES);
+    out.littleEndian(version, VERSION_BYTES);
     return out.littleEndian(out.checksum(), Long.BYTES).held();
   }
 

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,19 @@ final class RdbSpool implements AutoCloseable {
    */
   RdbSpool(@Nullable Supplier<SeekableByteChannel> files) {
     out = files == null ? new RdbOutput() : new RdbOutput(new Overflow(files), HELD_BYTES);
+  }
+
+  /** Reads the bytes from their start. Nothing may be written afterwards. */
+  RdbInput read() {
+    if (file == null) {
+      return RdbInput.of(out.held(), 0);
+    }
+    try {
+      out.drain();
+      return RdbInput.of(Channels.newInputStream(file.position(0)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   void copyTo(RdbOutput target) {

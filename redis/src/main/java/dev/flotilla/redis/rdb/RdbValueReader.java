@@ -213,10 +213,11 @@ final class RdbValueReader {
    * @param expiresAtMillis 0 or less = never
    */
   private void add(Element.Field field, long expiresAtMillis, ElementOutlet out) {
-    if (expiresAtMillis <= 0) {
-      out.add(field);
-    } else if (expiresAtMillis > nowMillis) {
-      out.addWithoutItsExpiry(field);
+    Element.Field timed = field.withExpiry(expiresAtMillis);
+    if (timed.hasExpired(nowMillis)) {
+      out.skipExpiredField();
+    } else {
+      out.add(timed);
     }
   }
 

@@ -10,13 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the elements of one value, and then writes it in the plainest form that Redis 7.0 loads.
+ * Collects the elements of one value, and then writes it in the plainest form that can hold it.
  * Methods may throw {@link UncheckedIOException}.
  */
 public final class RdbValueWriter implements AutoCloseable {
   private final KeyType type;
   private final RdbSpool elements;
   private final @Nullable RdbStreamWriter stream;
+  private final @Nullable Supplier<SeekableByteChannel> files;
+  private @Nullable RdbDeadlineWriter deadlines;
   private long count;
 
   /**
@@ -25,6 +27,7 @@ public final class RdbValueWriter implements AutoCloseable {
   public RdbValueWriter(
       KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> files) {
     this.type = type;
+    this.files = files;
     this.elements = new RdbSpool(files);
     this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, files) : null;
   }
@@ -35,6 +38,10 @@ public final class RdbValueWriter implements AutoCloseable {
     count++;
     switch (element) {
       case Element.Value value -> out.string(value.value());
+      case Element.Field field when field.expiresAtMillis() != 0 -> {
+        deadlines = deadlines == null ? new RdbDeadlineWriter(files) : deadlines;
+        deadlines.add(field);
+      }
       case Element.Field field -> out.string(field.name()).string(field.value());
       case Element.Scored scored ->
           out.string(scored.member())
@@ -59,7 +66,15 @@ public final class RdbValueWriter implements AutoCloseable {
     return stream != null && stream.hasDisputedSize();
   }
 
-  int code() {
+  /** Whether it is a hash with fields that expire, whose form depends on the dialect. */
+  public boolean hasDeadlines() {
+    return deadlines != null;
+  }
+
+  int code(RdbDialect dialect) {
+    if (deadlines != null) {
+      return dialect == RdbDialect.REDIS ? RdbCodes.HASH_WITH_EXPIRY : RdbCodes.HASH_WITH_DEADLINES;
+    }
     return switch (type) {
       case STRING -> RdbCodes.STRING;
       case LIST -> RdbCodes.LIST;
@@ -72,8 +87,10 @@ public final class RdbValueWriter implements AutoCloseable {
   }
 
   /** Writes what follows the code, and in a file the key. */
-  void writeTo(RdbOutput out, @Nullable CollectionHeader header) {
-    if (stream != null) {
+  void writeTo(RdbOutput out, @Nullable CollectionHeader header, RdbDialect dialect) {
+    if (deadlines != null) {
+      deadlines.writeTo(out, elements, count, dialect);
+    } else if (stream != null) {
       stream.writeTo(out, (StreamHeader) Objects.requireNonNull(header));
     } else {
       elements.copyTo(type == KeyType.STRING ? out : out.number(count));
@@ -83,6 +100,9 @@ public final class RdbValueWriter implements AutoCloseable {
   @Override
   public void close() {
     elements.close();
+    if (deadlines != null) {
+      deadlines.close();
+    }
     if (stream != null) {
       stream.close();
     }

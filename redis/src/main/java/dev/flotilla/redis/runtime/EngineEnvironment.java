@@ -1,9 +1,11 @@
 package dev.flotilla.redis.runtime;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Time, randomness, threads and watches of the engine.
@@ -12,13 +14,15 @@ import java.util.function.LongSupplier;
  * @param loop the engine loop
  * @param workers the worker threads; a batch that they keep rejecting gets TRYAGAIN
  * @param watches for blocked commands and subscribers
+ * @param release the release of Redis that scripts are told; any thread may ask
  */
 public record EngineEnvironment(
     RouterEnvironment router,
     LongSupplier wallMillis,
     IoLoop loop,
     Workers workers,
-    Watches watches) {
+    Watches watches,
+    Supplier<RedisRelease> release) {
   public long nanoTime() {
     return router.ticker().nanoTime();
   }

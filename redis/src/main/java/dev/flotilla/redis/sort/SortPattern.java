@@ -1,7 +1,7 @@
 package dev.flotilla.redis.sort;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.TreeHash;
+import dev.flotilla.redis.tree.LiveHashes;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
@@ -60,7 +60,7 @@ final class SortPattern {
     context.charge(text.size());
     ItemSummary found = context.peek(key);
     return found != null && found.type().known() == KeyType.HASH
-        ? TreeHash.open(context, key).get(text.substring(keyEnd + 2))
+        ? LiveHashes.open(context, key).get(text.substring(keyEnd + 2))
         : null;
   }
 }

@@ -206,6 +206,7 @@ final class PageStore {
       root.tops[i] = new Page(0);
     }
     root.numbers.releaseAll();
+    root.fieldExpiry = null;
     held.clear();
     removed.clear();
     changed = true;
@@ -216,7 +217,7 @@ final class PageStore {
     if (incomplete || !changed) {
       return;
     }
-    if (root.tops[0].count() == 0 && !type.hasHeader()) {
+    if (root.elements() == 0 && !type.hasHeader()) {
       view.delete(key);
       clear();
     } else {

@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** The value of a collection's key: the top page of each of its trees, and what they share. */
 final class RootRecord {
@@ -27,6 +29,9 @@ final class RootRecord {
   /** 0 until a hash is needed. It then stays, because cursors are hashes. */
   long seed;
 
+  /** Not null exactly if the collection is a hash whose fields have deadlines. */
+  @Nullable FieldExpiry fieldExpiry;
+
   /** The last that a group or a consumer has got. */
   private long lastNumber;
 
@@ -40,7 +45,11 @@ final class RootRecord {
     RootRecord root = new RootRecord(type);
     CodedInputStream in = value.newCodedInput();
     in.enableAliasing(true);
+    root.fieldExpiry = FieldExpiry.of(type.stored(), value);
     try {
+      if (root.fieldExpiry != null) {
+        in.skipRawBytes(FieldExpiry.BYTES);
+      }
       if (in.readRawByte() != PageBytes.FORMAT) {
         throw value.equals(IMPORT_PLACEHOLDER)
             ? new CommandError("LOADING the key is being imported")
@@ -54,11 +63,11 @@ final class RootRecord {
       root.seed = PageBytes.fixed(seed, 0, seed.length);
       root.numbers.readFrom(in);
       root.readTops(in, 0);
-      if (!in.isAtEnd()) {
+      if (!in.isAtEnd() || root.fieldExpiry != null) {
         root.lastNumber = in.readUInt64();
         root.addFurtherTrees();
         root.readTops(in, type.trees().size());
-        if (!root.hasFurtherTrees() || root.lastNumber < 1 || root.lastNumber > MAX_NUMBER) {
+        if (!root.hasFurtherTrees() || !root.fitsFurtherTrees()) {
           throw CommandError.unreadable();
         }
       }
@@ -69,6 +78,21 @@ final class RootRecord {
       throw CommandError.unreadable();
     }
     return root;
+  }
+
+  private boolean fitsFurtherTrees() {
+    if (fieldExpiry == null) {
+      return type.hasHeader() && lastNumber >= 1 && lastNumber <= MAX_NUMBER;
+    }
+    return lastNumber == 0
+        && tops[1].elements() == tops[2].elements()
+        && fieldExpiry.expiredFields() <= tops[1].elements();
+  }
+
+  /** The number of elements, without the fields that have expired. */
+  long elements() {
+    return tops[0].elements()
+        + (fieldExpiry == null ? 0 : tops[1].elements() - fieldExpiry.expiredFields());
   }
 
   private void readTops(CodedInputStream in, int first) throws IOException {
@@ -116,6 +140,7 @@ final class RootRecord {
 
   ByteString encode() {
     int most = 3 * FIELD_OVERHEAD + header.size() + Long.BYTES;
+    most += fieldExpiry == null ? 0 : FieldExpiry.BYTES;
     boolean hasParts = false;
     for (Page top : tops) {
       most += FIELD_OVERHEAD + top.length();
@@ -127,6 +152,9 @@ final class RootRecord {
     byte[] value = new byte[most + numbers.trim()];
     CodedOutputStream out = CodedOutputStream.newInstance(value);
     try {
+      if (fieldExpiry != null) {
+        out.writeRawBytes(fieldExpiry.encode());
+      }
       out.writeRawByte(PageBytes.FORMAT);
       out.writeBytesNoTag(header);
       out.writeByteArrayNoTag(seed == 0 ? PageBytes.NONE : PageBytes.ofFixed(Long.BYTES, seed));

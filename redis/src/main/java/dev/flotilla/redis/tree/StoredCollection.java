@@ -82,7 +82,7 @@ public abstract sealed class StoredCollection<T>
 
   /** The number of a collection's elements, which its root tells. */
   public static long sizeOf(Item item) {
-    return RootRecord.decode(item.knownType(), item.value()).tops[0].elements();
+    return RootRecord.decode(item.knownType(), item.value()).elements();
   }
 
   /** Gives the place of a member or a field in the tree by hash; null while there is none. */
@@ -110,16 +110,16 @@ public abstract sealed class StoredCollection<T>
     return store.existed();
   }
 
-  public final long size() {
+  public long size() {
     return tree.size();
   }
 
-  public final boolean isEmpty() {
+  public boolean isEmpty() {
     return tree.top().count() == 0;
   }
 
   /** The bytes of all elements, with a few for each one's lengths. */
-  public final long bytes() {
+  public long bytes() {
     return tree.bytes();
   }
 
@@ -134,14 +134,14 @@ public abstract sealed class StoredCollection<T>
   /**
    * @throws LimitExceeded if the range passes the job's limits
    */
-  public final List<T> range(long from, long to) {
+  public List<T> range(long from, long to) {
     return reader.range(from, to, PagePrefetch.RANGE);
   }
 
   /**
    * Like a range, but it ends early after about 1 MiB. It has at least one element if any is there.
    */
-  public final List<T> piece(long from, long to) {
+  public List<T> piece(long from, long to) {
     return reader.piece(from, to);
   }
 
@@ -150,7 +150,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   /** The elements with these ranks, which may repeat. */
-  public final List<T> at(long[] ranks) {
+  public List<T> at(long[] ranks) {
     return reader.at(ranks);
   }
 
@@ -167,7 +167,7 @@ public abstract sealed class StoredCollection<T>
    * Writes the changes, if there are any. The key of an empty collection goes, unless it has a
    * header.
    */
-  public final void save() {
+  public void save() {
     store.save();
   }
 

@@ -62,7 +62,7 @@ public final class TreeCopy {
     for (Page top : store.root.tops) {
       bytes += top.leafBytes();
     }
-    store.limits.requireElements(new Tree(store, 0).size(), bytes);
+    store.limits.requireElements(store.root.elements(), bytes);
     for (int slot = 0; slot < store.root.tops.length; slot++) {
       collect(new Tree(store, slot), store.root.tops[slot], new ArrayList<>());
     }

@@ -35,6 +35,13 @@ final class TreePath {
     return pages[0];
   }
 
+  /**
+   * The size of the leaf, which its parent tells before it is read; 0 = unknown, or in the root.
+   */
+  long leafBytes() {
+    return lowest <= 1 && pages.length > 1 ? pages[1].childBytes(indexes[1]) : 0;
+  }
+
   int index() {
     return indexes[0];
   }

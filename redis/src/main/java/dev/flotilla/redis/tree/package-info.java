@@ -68,6 +68,22 @@
  *   <tr><td>destroyed<td>group, if the four trees above still have some of it<td>none
  * </table>
  *
+ * <h2>Fields that expire</h2>
+ *
+ * From level 7 on, a hash keeps its fields with a deadline in two further trees, and not in its
+ * first one. Its root then follows a {@link dev.flotilla.proto.expiry.FieldExpiry}, and {@code
+ * given} is 0. When both trees are empty, they and that header are left out, and 0.5.0 reads the
+ * hash again.
+ *
+ * <table>
+ *   <caption>The entries of their leaves</caption>
+ *   <tr><th>tree<th>key<th>value<th>order
+ *   <tr><td>by name<td>field<td>value deadline(8)<td>hash
+ *   <tr><td>by deadline<td>deadline(8) field<td>none<td>key
+ * </table>
+ *
+ * <p>A deadline is stored less the header's shift, and with its sign bit flipped.
+ *
  * <h2>Later forms</h2>
  *
  * {@link dev.flotilla.proto.size.KeyBytes} reads roots too, for the nodes' counts of bytes.

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.view;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -54,6 +55,28 @@ public interface CommandContext extends KeyView {
   default long roughNow() {
     return now();
   }
+
+  /** The time of a key's own group, which decides when the key's fields expire. */
+  long clockOf(ByteString key);
+
+  /** Whether {@link #clockOf} has reached a deadline. A distant deadline needs no read. */
+  boolean isDue(ByteString key, long deadlineMillis);
+
+  /**
+   * Runs the write that expires fields of a key, before the command itself changes that key. Even a
+   * read may do so: the write needs no rights, and passes a full disk.
+   */
+  void expireFields(ByteString key, Runnable write);
+
+  /**
+   * For a command whose level depends on its arguments.
+   *
+   * @throws CommandError that says what to run, if the cluster's level is lower
+   */
+  void requireLevel(int level, String subject);
+
+  /** The release of Redis that the port announces. */
+  RedisRelease release();
 
   /**
    * Runs a command for a script, which may also be SELECT; that lasts until the script ends.

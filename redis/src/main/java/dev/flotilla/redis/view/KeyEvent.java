@@ -67,7 +67,10 @@ public enum KeyEvent {
   XGROUP_SETID('t'),
   XGROUP_DESTROY('t'),
   XGROUP_CREATECONSUMER('t'),
-  XGROUP_DELCONSUMER('t');
+  XGROUP_DELCONSUMER('t'),
+  HEXPIRE('h'),
+  HPERSIST('h'),
+  HEXPIRED('h');
 
   private final char flag;
 

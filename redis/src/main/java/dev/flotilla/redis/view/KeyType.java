@@ -82,6 +82,12 @@ public enum KeyType {
           new TreeForm(Order.KEY, exactly(26), NONE),
           new TreeForm(Order.KEY, exactly(5), NONE));
 
+  /** A hash's fields with a deadline, and their names in the order of the deadlines. */
+  private static final List<TreeForm> OF_DEADLINES =
+      List.of(
+          new TreeForm(Order.HASH, ANY, atLeast(Long.BYTES)),
+          new TreeForm(Order.KEY, atLeast(Long.BYTES), NONE));
+
   private final ValueType stored;
   private final String redisName;
   private final Wakes wakes;
@@ -157,14 +163,18 @@ public enum KeyType {
     return !trees.isEmpty() && trees.getFirst().order() == Order.HASH;
   }
 
-  /** In the order in which a root has them. The first has every element. */
+  /** In the order in which a root has them. The first has every element without a deadline. */
   public List<TreeForm> trees() {
     return trees;
   }
 
-  /** Those that follow the {@link #trees} in a root, from level 6 on, unless all are empty. */
+  /** Those that follow the {@link #trees} in a root, unless all are empty. */
   public List<TreeForm> furtherTrees() {
-    return this == STREAM ? OF_GROUPS : List.of();
+    return switch (this) {
+      case STREAM -> OF_GROUPS;
+      case HASH -> OF_DEADLINES;
+      default -> List.of();
+    };
   }
 
   /**

@@ -93,6 +93,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   /** To the leaders. Each request takes two of them, with the leader's own to its majority. */
   public Duration roundTrip = Duration.ZERO;
 
+  /** How far each group's clock is ahead, by the group's id. */
+  public final long[] aheadMillis = new long[COUNT + 1];
+
   /** A watch's query, which waits for a log entry. */
   private record Poll(int group, long minIndex, Runnable answer) {}
 
@@ -233,7 +236,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   void sweep() {
     for (KvStateMachine machine : machines) {
       for (Optional<Wake> wake = machine.wake();
-          wake.isPresent() && wake.get().atMillis() <= loop.millis();
+          wake.isPresent() && wake.get().atMillis() <= millisOf(machine);
           wake = machine.wake()) {
         apply(machine, wake.get().command(), false);
       }
@@ -249,6 +252,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
           KeyCodec.ordered(keys.start()), KeyCodec.ordered(keys.end()), (_, _) -> ++count[0] > 0);
     }
     return count[0];
+  }
+
+  private long millisOf(KvStateMachine machine) {
+    return loop.millis() + aheadMillis[machines.indexOf(machine) + 1];
   }
 
   long lockedKeys() {
@@ -277,7 +284,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   private byte[] apply(KvStateMachine machine, byte[] command, boolean fromClient) {
     long index = machine.applied().index() + 1;
-    var entry = new CommittedEntry(index, 1, loop.millis(), fromClient, List.of(command));
+    var entry = new CommittedEntry(index, 1, millisOf(machine), fromClient, List.of(command));
     if (!polls.isEmpty()) {
       loop.execute(this::answerPolls);
     }
@@ -327,7 +334,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       return failure(Outcome.OUTCOME_NOT_APPLIED, ErrorCode.ERROR_CODE_DISK_FULL);
     }
     Optional<byte[]> refusal =
-        machine.screensCommands() ? machine.screen(command, loop.millis()) : Optional.empty();
+        machine.screensCommands() ? machine.screen(command, millisOf(machine)) : Optional.empty();
     if (refusal.isPresent()) {
       return applied(group, refusal.get(), 0);
     }
@@ -393,7 +400,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       queries.add(Messages.parse(Query.parser(), query));
     }
     KvStateMachine machine = machines.get(group - 1);
-    byte[] result = queryResults.apply(machine.query(query, loop.millis()));
+    byte[] result = queryResults.apply(machine.query(query, millisOf(machine)));
     return applied(group, result, machine.applied().index());
   }
 
@@ -408,7 +415,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
         Messages.parse(JournalPage.parser(), machines.get(group - 1).rollCall(request));
     return applied(group, journalPages.apply(page).toByteArray(), 0).toBuilder()
         .setLeadership(Leadership.newBuilder().addVoters(Voter.newBuilder().setNode(group)))
-        .setGroupMillis(loop.millis())
+        .setGroupMillis(loop.millis() + aheadMillis[group])
         .build();
   }
 

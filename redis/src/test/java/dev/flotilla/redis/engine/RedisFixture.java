@@ -20,6 +20,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.InlineCommand;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -234,7 +235,13 @@ public final class RedisFixture {
               router,
               cache,
               table,
-              new EngineEnvironment(environment, loop::millis, loop, new Threads(), watches::watch),
+              new EngineEnvironment(
+                  environment,
+                  loop::millis,
+                  loop,
+                  new Threads(),
+                  watches::watch,
+                  () -> RedisRelease.atLevel(level)),
               () -> maxValueBytes,
               largeJobs,
               new Counts());

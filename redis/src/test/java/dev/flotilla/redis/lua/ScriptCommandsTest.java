@@ -28,9 +28,9 @@ final class ScriptCommandsTest {
   private final RedisFixture redis = new RedisFixture(table());
 
   @Test
-  void aScriptIsToldOfRedisSevenTwo() {
+  void aScriptIsToldTheAnnouncedRelease() {
     assertThat(redis.call("EVAL", "return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}", "0"))
-        .isEqualTo(Reply.array(Reply.bulk("7.2.4"), Reply.integer(459_268)));
+        .isEqualTo(Reply.array(Reply.bulk("7.4.0"), Reply.integer(459_776)));
   }
 
   @ParameterizedTest

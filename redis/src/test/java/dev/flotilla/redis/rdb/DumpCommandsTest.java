@@ -107,7 +107,6 @@ class DumpCommandsTest {
           020201610161                     | Bad data format: an element comes twice
           00016100                         | Bad data format: more follows its end, at byte 3
           01807fffffff0161                 | Bad data format: a length of 2147483647 passes the end, at byte 6
-          18ffffffffffff0000010101610131   | the value cannot be restored: fields of it expire
           0781bde72da2bb1eb40000           | the value cannot be restored: it has the type vectorset, which belongs to a module
           """)
   void aPayloadThatIsRefusedLeavesTheKeyAsItWas(String hex, String error) {

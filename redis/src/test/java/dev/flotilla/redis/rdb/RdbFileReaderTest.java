@@ -93,14 +93,17 @@ class RdbFileReaderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"redis-8.8.rdb", "valkey-9.1.rdb"})
-  void fieldsThatHaveExpiredAreLeftOutAndTheOthersAreReported(String name) {
+  void fieldsThatHaveExpiredAreLeftOutAndTheOthersKeepTheirDeadlines(String name) {
     Map<String, RecordedFiles.Found> keys = RecordedFiles.read(RecordedFiles.bytes(name));
 
-    assertThat(keys.get("17/small").elements())
-        .containsExactlyInAnyOrder(field("b", "2"), field("c", "3"));
-    assertThat(keys.get("17/large").elements()).hasSize(4).doesNotContain(field("a", "1"));
-    assertThat(keys.get("17/small").value().hasExpiringFields()).isTrue();
-    assertThat(keys.get("17/large").value().hasExpiringFields()).isTrue();
+    Element later =
+        new Element.Field(
+            ByteString.copyFromUtf8("b"), ByteString.copyFromUtf8("2"), 5_000_000_000_000L);
+    assertThat(keys.get("17/small").elements()).containsExactlyInAnyOrder(later, field("c", "3"));
+    assertThat(keys.get("17/large").elements())
+        .hasSize(4)
+        .contains(later)
+        .doesNotContain(field("a", "1"));
   }
 
   @Test

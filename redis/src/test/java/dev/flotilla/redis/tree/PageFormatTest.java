@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.TreeHash.Field;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandError;
@@ -97,9 +96,11 @@ class PageFormatTest {
       ByteString name = text(i);
       assertThat(hash.<ByteString>ask(tree -> tree.get(name))).isEqualTo(text("v".repeat(10)));
     }
-    Slice<Field> first = hash.ask(tree -> tree.scan(0, 1));
+    Slice<HashField> first = hash.ask(tree -> tree.scan(0, 1));
     assertThat(first.cursor()).isEqualTo(0x18ffabfc4e52ecL);
-    assertThat(first.items()).map(Field::name).containsExactly(text(0), text(1), text(6), text(7));
+    assertThat(first.items())
+        .map(HashField::name)
+        .containsExactly(text(0), text(1), text(6), text(7));
   }
 
   @Test

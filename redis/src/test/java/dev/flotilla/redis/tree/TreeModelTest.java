@@ -5,7 +5,6 @@ import static dev.flotilla.redis.tree.TreeFixture.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.TreeHash.Field;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import java.util.ArrayList;
@@ -132,8 +131,8 @@ class TreeModelTest {
           same(hash.ask(tree -> tree.get(name)), model.get(name));
           same(hash.ask(TreeHash::size), (long) model.size());
           long count = 1 + random.nextInt(10);
-          Slice<Field> slice = hash.ask(tree -> tree.scan(cursor[0], count));
-          for (Field field : slice.items()) {
+          Slice<HashField> slice = hash.ask(tree -> tree.scan(cursor[0], count));
+          for (HashField field : slice.items()) {
             same(field.value(), model.get(field.name()));
             same(scanned.add(field.name()) || !stable.contains(field.name()), true);
           }

@@ -44,6 +44,7 @@ public final class RedisWorkload {
   private final DatabaseSizeClient sizes;
   private final LargeJobClients observers;
   private final HotKeyClients hotKeys;
+  private final FieldExpiryClients fields;
   private SimulatedPort.Jobs jobs = SimulatedPort.Jobs.ORDINARY;
   private Supplier<List<TxnChecker.Decided>> decided = List::of;
   private int connections;
@@ -65,6 +66,7 @@ public final class RedisWorkload {
         new LargeJobClients(
             world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
     this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
+    this.fields = new FieldExpiryClients(world, world.randomStream(26_107, 0), ports);
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -115,9 +117,15 @@ public final class RedisWorkload {
     sizes.begin();
   }
 
-  /** What subscribers and tracking clients are still to be told. */
+  /** Has one of the {@link FieldExpiryClients} send a command. */
+  public void useExpiringFields() {
+    followRestarts();
+    fields.begin();
+  }
+
+  /** What subscribers and tracking clients are still to be told, and balancers to remove. */
   public List<String> unheard() {
-    return listeners.unheard();
+    return Stream.concat(listeners.unheard().stream(), fields.unreclaimed(leaders())).toList();
   }
 
   /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
@@ -274,11 +282,11 @@ public final class RedisWorkload {
         && sizes.isIdle()
         && observers.isIdle()
         && hotKeys.isIdle()
+        && fields.isIdle()
         && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 
-  /** Call it when all groups have leaders and no locks. */
-  public void checkAtEnd() {
+  private List<StateMachine> leaders() {
     List<StateMachine> leaders = new ArrayList<>();
     for (int group : world.groups()) {
       Host leader = world.isKeyspace(group) ? null : world.leader(group);
@@ -287,10 +295,15 @@ public final class RedisWorkload {
         leaders.add(machine);
       }
     }
+    return leaders;
+  }
+
+  /** Call it when all groups have leaders and no locks. */
+  public void checkAtEnd() {
     long now = world.timeline().nowNanos();
     SlotTable first = world.topology().slots();
     SlotTable last = world.balancers().getFirst().router().slots();
-    for (String key : check(leaders, "at the end", now, now)) {
+    for (String key : check(leaders(), "at the end", now, now)) {
       int slot = Slots.of(RedisKeys.of(0, ByteString.copyFromUtf8(key)));
       world.marks().hitIf(first.groupOf(slot) != last.groupOf(slot), Mark.PARTS_IN_MOVED_SLOT);
     }
@@ -310,6 +323,7 @@ public final class RedisWorkload {
     groups.forEach(group -> StateAudits.requireNothingLeft(group, "no lock or intent is left"));
     observers.checkStored(groups, where);
     StoredTrees stored = new StoredTrees(groups, 0, where);
+    fields.keys().forEach(stored::checkParts);
     List<String> withParts = new ArrayList<>();
     for (Shelf shelf : shelves) {
       stored.checkParts(shelf.expiring);

@@ -15,6 +15,7 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -75,6 +76,7 @@ final class SimulatedPort {
   private final Set<ByteString> unavailable = new LinkedHashSet<>();
   private final List<Runnable> atLargeStep = new ArrayList<>();
   private boolean isSetting;
+  private boolean reclaims;
 
   /** Whether the running large job has read since its last Commit or Renew. */
   private boolean hasUnconfirmedReads;
@@ -106,7 +108,8 @@ final class SimulatedPort {
             () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
             loops.all.getFirst(),
             new OneThread(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
-            watches::watch);
+            watches::watch,
+            () -> RedisRelease.V7_4);
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(
@@ -155,6 +158,19 @@ final class SimulatedPort {
 
     atLargeStep.forEach(process::execute);
     atLargeStep.clear();
+  }
+
+  /** Starts the removal of expired fields, unless it runs. */
+  void reclaimFields() {
+    if (!reclaims) {
+      reclaims = true;
+      loops.all.getFirst().execute(this::tick);
+    }
+  }
+
+  private void tick() {
+    engine.reclaimFields();
+    loops.all.getFirst().after(1_000_000_000, this::tick);
   }
 
   Link connect() {

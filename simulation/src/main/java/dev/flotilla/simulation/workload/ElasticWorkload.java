@@ -123,6 +123,14 @@ public final class ElasticWorkload extends Workload {
     repeat(added::observeLargeJobs, OBSERVER, world.randomStream(25_002, 0));
   }
 
+  /** Call it after {@link #addRedis}. */
+  public void addFieldExpiry() {
+    repeat(
+        Objects.requireNonNull(redis)::useExpiringFields,
+        KvWorkload.EAGER,
+        world.randomStream(25_003, 0));
+  }
+
   private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
     clients.add(
         new SequentialClient(world, plan, random) {

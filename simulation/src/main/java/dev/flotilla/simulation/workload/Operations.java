@@ -181,6 +181,7 @@ final class Operations {
               KvAnswer.Keys _,
               KvAnswer.Sums _,
               KvAnswer.Counted _,
+              KvAnswer.Due _,
               KvAnswer.Failed _ ->
               0;
           case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
@@ -202,7 +203,7 @@ final class Operations {
       case KvAnswer.Absent absent -> new Answer.Absent();
       case KvAnswer.Returned returned ->
           new Answer.Found(name(returned.value()), returned.revision());
-      case KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Counted _ ->
+      case KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Counted _, KvAnswer.Due _ ->
           throw new IllegalArgumentException("unexpected key list");
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ ->
           throw new IllegalArgumentException("unexpected answer of a transaction");

@@ -163,6 +163,7 @@ final class SimulatedClient extends SequentialClient {
       case KvAnswer.Keys _,
           KvAnswer.Sums _,
           KvAnswer.Counted _,
+          KvAnswer.Due _,
           KvAnswer.Failed _,
           KvAnswer.Committed _,
           KvAnswer.OpFailed _,

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * The replicas that a host opens when its node starts, and those that it opens and deletes later.
  */
 public final class HostReplicas {
-  private static final int MAX_COMMAND_BYTES = 4 << 10;
+  /** A batch of plain writes may hold the roots of several hashes. */
+  private static final int MAX_COMMAND_BYTES = 48 << 10;
 
   /** The table of slots is one value in {@code meta}. */
   public static final int MAX_META_COMMAND_BYTES = 64 << 10;

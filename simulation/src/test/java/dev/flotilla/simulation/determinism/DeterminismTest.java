@@ -52,6 +52,7 @@ final class DeterminismTest {
           "dev/flotilla/backup/",
           "dev/flotilla/redis/",
           "dev/flotilla/slot/",
+          "dev/flotilla/proto/expiry/",
           "dev/flotilla/proto/operation/",
           "dev/flotilla/simulation/",
           "dev/flotilla/history/");

@@ -279,6 +279,8 @@ enum Focus {
   /** Cuts meet Redis's commits. */
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
+  /** Hash fields expire by clocks that differ. */
+  EXPIRING_FIELDS(new Script(seed -> ContendedRuns.ofExpiringFields(ContendedRuns.busy(seed)))),
   /** Large transactions compete with ordinary ones. */
   BUSY_LARGE(new Script(LargeRuns::busy)),
 

@@ -24,6 +24,7 @@ final class Mutants {
             BackupMutants.all(),
             TxnMutants.all(),
             RedisMutants.all(),
+            FieldExpiryMutants.all(),
             QuotaMutants.all(),
             KeyCountMutants.all(),
             CacheMutants.all(),

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,7 +53,12 @@ class LaterCommandsComparisonTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"redis8-string, delex|digest|msetex", "redis8-stream, x.*", "valkey9, delifeq"})
+  @CsvSource({
+    "redis8-string, delex|digest|msetex",
+    "redis8-stream, x.*",
+    "redis8-hash, h.*",
+    "valkey9, delifeq"
+  })
   void repliesAndEventsAreTheSame(String section, String covered, @TempDir Path directory)
       throws IOException {
     try (ReferenceRedis reference =
@@ -82,6 +88,55 @@ class LaterCommandsComparisonTest {
           writers.assertAgreed(SEED);
           assertThat(writers.succeeded).containsAll(names);
         }
+      }
+    }
+  }
+
+  @Test
+  void fieldsExpireWithTheSameEvents(@TempDir Path directory) throws IOException {
+    try (ReferenceRedis reference = ReferenceRedis.redis8(directory);
+        ServerPair writers = new ServerPair(reference.port(), port, 2);
+        ServerPair subscribers = new ServerPair(reference.port(), port, 2)) {
+      writers.run("CONFIG", "SET", "notify-keyspace-events", "AKEn");
+      subscribers.run("SUBSCRIBE", "__keyspace@0__:brief");
+      writers.run("HSET", "brief", "a", "1", "b", "2");
+      writers.run("HPEXPIRE", "brief", "1", "FIELDS", "1", "a");
+      assertEvents(subscribers, "new", "hset", "hexpire", "hexpired");
+      writers.run("HPEXPIRE", "brief", "1", "FIELDS", "1", "b");
+      assertEvents(subscribers, "hexpire", "hexpired", "del");
+      writers.assertAgreed(SEED);
+    }
+  }
+
+  private static void assertEvents(ServerPair subscribers, String... events) throws IOException {
+    for (String event : events) {
+      assertThat(subscribers.ours.read().texts())
+          .isEqualTo(subscribers.redis.read().texts())
+          .endsWith(event);
+    }
+  }
+
+  @Test
+  void dumpsCarryDeadlinesFromValkeyAndBothWaysWithRedis(@TempDir Path one, @TempDir Path other)
+      throws IOException {
+    try (ReferenceRedis redis = ReferenceRedis.redis8(one);
+        ReferenceRedis valkey = ReferenceRedis.valkey(other);
+        ServerPair pair = new ServerPair(redis.port(), port, 2);
+        FrameSocket first = new FrameSocket(valkey.port())) {
+      first.call("HSET", "dumped", "a", "1", "b", "2", "c", "3");
+      first.call("HPEXPIREAT", "dumped", "4000000000001", "FIELDS", "1", "b");
+      first.call("HPEXPIREAT", "dumped", "5000000000000", "FIELDS", "1", "c");
+      FrameSocket from = first;
+      for (FrameSocket to : List.of(pair.ours, pair.redis, pair.ours)) {
+        assertThat(
+                to.call("RESTORE", "dumped", "0", from.call("DUMP", "dumped").text(), "REPLACE")
+                    .text())
+            .isEqualTo("OK");
+        assertThat(to.call("HPEXPIRETIME", "dumped", "FIELDS", "3", "a", "b", "c").texts())
+            .containsExactly("-1", "4000000000001", "5000000000000");
+        assertThat(to.call("HEXPIRETIME", "dumped", "FIELDS", "1", "b").texts())
+            .containsExactly("4000000001");
+        from = to;
       }
     }
   }

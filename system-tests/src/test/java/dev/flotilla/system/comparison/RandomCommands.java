@@ -62,7 +62,25 @@ final class RandomCommands {
 
   /** The commands after Redis 7.2, which {@link LaterCommandsComparisonTest} compares. */
   static List<String> laterCommands() {
-    return List.of("delex", "delifeq", "digest", "msetex", "xdelex", "xackdel");
+    return List.of(
+        "delex",
+        "delifeq",
+        "digest",
+        "msetex",
+        "xdelex",
+        "xackdel",
+        "hexpire",
+        "hpexpire",
+        "hexpireat",
+        "hpexpireat",
+        "httl",
+        "hpttl",
+        "hexpiretime",
+        "hpexpiretime",
+        "hpersist",
+        "hgetex",
+        "hsetex",
+        "hgetdel");
   }
 
   private static List<Line> readLines() {
@@ -195,10 +213,10 @@ final class RandomCommands {
     if (name.equals("SET") && line.matches("(?s).*\nIFD?(EQ|NE)\n.*\n[NX]X\n.*")) {
       return false; // Redis refuses NX or XX before a comparison, but overlooks them after one
     }
-    if (name.matches("SET|GETEX|MSETEX")) {
+    if (name.matches("SET|H?GETEX|[HM]SETEX")) {
       return !line.matches("(?s).*\n[EP]X\n[1-9][0-9]{0,4}\n.*");
     }
-    if (name.matches("P?SETEX|P?EXPIRE")) {
+    if (name.matches("P?SETEX|H?P?EXPIRE")) {
       boolean compares = line.contains("\nGT\n") || line.contains("\nLT\n");
       return words.size() < 3
           || !words.get(2).matches(compares ? "4294967296|[1-9][0-9]{0,4}" : "[1-9][0-9]{0,4}");

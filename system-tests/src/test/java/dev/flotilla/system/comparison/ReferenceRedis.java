@@ -18,6 +18,9 @@ final class ReferenceRedis implements AutoCloseable {
   private static final String PROGRAM =
       System.getenv().getOrDefault("REDIS_SERVER", "redis-server");
 
+  private static final String VALKEY =
+      System.getenv().getOrDefault("VALKEY_SERVER", "valkey-server");
+
   private final Process process;
   private final int port;
 
@@ -28,8 +31,13 @@ final class ReferenceRedis implements AutoCloseable {
 
   /** For what Redis 7.0 lacks. It syncs each write. {@code VALKEY_SERVER} names its program. */
   static ReferenceRedis valkey(Path directory) throws IOException {
-    String program = System.getenv().getOrDefault("VALKEY_SERVER", "valkey-server");
-    return new ReferenceRedis(directory, program, "Valkey", "yes");
+
+    return new ReferenceRedis(directory, VALKEY, "Valkey", "yes");
+  }
+
+  /** A Valkey that loads the directory's {@code dump.rdb}. */
+  static ReferenceRedis valkeyFromFile(Path directory) throws IOException {
+    return new ReferenceRedis(directory, VALKEY, "Valkey", "no");
   }
 
   /** Starts Redis 8.8, whose program {@code REDIS_8_SERVER} names. */

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Says whether two replies agree, apart from order, cursors, clocks and random picks. */
@@ -16,6 +18,18 @@ final class ReplyRules {
   static @Nullable String difference(List<String> sent, Frame expected, Frame actual) {
     List<String> command = RandomCommands.unwrapped(sent);
     String name = command.getFirst().toUpperCase(Locale.ROOT);
+    if (name.matches("HP?(TTL|EXPIRETIME)")
+        && expected.type() == '*'
+        && actual.type() == '*'
+        && expected.items().size() == actual.items().size()) {
+      return IntStream.range(0, expected.items().size())
+          .mapToObj(i ->
+              difference(
+                  List.of(name.substring(1)), expected.items().get(i), actual.items().get(i)))
+          .filter(Objects::nonNull)
+          .findFirst()
+          .orElse(null);
+    }
     if (name.matches("P?TTL|P?EXPIRETIME") && isTime(expected) && isTime(actual)) {
       long apart = Math.abs(time(expected) - time(actual));
       // Random expiries are multiples of 1,000 seconds.

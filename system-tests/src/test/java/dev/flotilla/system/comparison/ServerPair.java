@@ -26,7 +26,8 @@ final class ServerPair implements AutoCloseable {
 
   private final Map<String, String> differences = new TreeMap<>();
   private final List<List<String>> queued = new ArrayList<>();
-  private final boolean isOldRedis; private final boolean isValkey;
+  private final boolean isOldRedis;
+  private final boolean isValkey;
   private int sent;
 
   ServerPair(int redisPort, int ourPort, int protocol) throws IOException {
@@ -35,7 +36,9 @@ final class ServerPair implements AutoCloseable {
     for (FrameSocket server : List.of(redis, ours)) {
       assertThat(server.call("HELLO", "" + protocol).type()).isEqualTo(protocol == 3 ? '%' : '*');
     }
-    String info = redis.call("INFO", "server").text(); isValkey = info.contains("server_name:valkey"); isOldRedis = info.contains("redis_version:7.0.");
+    String info = redis.call("INFO", "server").text();
+    isValkey = info.contains("server_name:valkey");
+    isOldRedis = info.contains("redis_version:7.0.");
   }
 
   void flushAll() throws IOException {
@@ -111,9 +114,13 @@ final class ServerPair implements AutoCloseable {
 
   private Frame inWordsOfRedis(List<String> command, Frame expected, Frame actual) {
     if (isValkey && actual.isError()) {
-// Valkey's errors of scripts name neither the script's hash nor Redis.
-return actual.with(actual.text().replaceFirst("(?<= script: )[0-9a-f]{40}, ", "").replace("Redis command", "command"));
-}
+      // Valkey's errors of scripts name neither the script's hash nor Redis.
+      return actual.with(
+          actual
+              .text()
+              .replaceFirst("(?<= script: )[0-9a-f]{40}, ", "")
+              .replace("Redis command", "command"));
+    }
     return isOldRedis ? ReplyRules.asInOldRedis(command, expected, actual) : actual;
   }
 

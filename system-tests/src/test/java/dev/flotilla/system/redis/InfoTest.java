@@ -11,6 +11,7 @@ import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -76,6 +77,7 @@ final class InfoTest {
         "INFO",
         "db0:keys=1,expires=0,avg_ttl=0\r",
         "db10:keys=10,expires=10,avg_ttl=5",
+        "redis_version:7.4.0\r",
         "expired_keys:1\r");
     redis.call("MULTI");
     redis.call("INFO keyspace");
@@ -112,6 +114,9 @@ final class InfoTest {
 
     awaitReply("INFO", "allkeys-lru", "db0:keys=11,expires=0,avg_ttl=0\r");
     assertThat(redis.call("INFO")).contains("maxmemory:0\r").doesNotContain("db10:");
+    for (String command : List.of("INFO server", "HELLO 2", "EVAL return(redis.REDIS_VERSION) 0")) {
+      assertThat(redis.call(command)).contains("7.2.4");
+    }
     assertThat(redis.call("CONFIG GET maxmemory")).endsWith(" 0");
   }
 }

@@ -11,16 +11,20 @@ import dev.flotilla.redis.dump.CollectionWriter;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.ValueEncoder;
+import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.text.OneLine;
+import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import dev.flotilla.transfer.file.ScratchFiles;
 import java.io.UncheckedIOException;
+import java.util.LongSummaryStatistics;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Writes keys into a running cluster. Each key appears whole or not at all. */
 public final class StoreTarget implements KeyTarget {
@@ -75,7 +79,7 @@ public final class StoreTarget implements KeyTarget {
       return;
     }
     try (ValueEncoder value = new ValueEncoder(key.type(), stamps, scratch)) {
-      put.setValue(value.finish(key.value().read(value::add))).setType(key.type().stored());
+      put.setValue(value.finish(read(key, value))).setType(key.type().stored());
       writeCollection(key, put, value);
     } catch (DumpException e) {
       flush();
@@ -83,6 +87,33 @@ public final class StoreTarget implements KeyTarget {
     } catch (UncheckedIOException e) {
       throw scratch.failure(key, e);
     }
+  }
+
+  /** Below level 7 a hash is imported without its deadlines, and reported. */
+  private @Nullable CollectionHeader read(SourceKey key, ValueEncoder value) {
+    if (level >= Levels.V0_6 || key.type() != KeyType.HASH) {
+      return key.value().read(value::add);
+    }
+    long nowMillis = clockMillis.getAsLong();
+    LongSummaryStatistics deadlines = new LongSummaryStatistics();
+    CollectionHeader header =
+        key.value()
+            .read(element -> {
+              if (element instanceof Element.Field field && !field.hasExpired(nowMillis)) {
+                deadlines.accept(field.expiresAtMillis());
+                value.add(field.withExpiry(0));
+              }
+            });
+    if (deadlines.getCount() == 0) {
+      report.countExpired();
+      throw new AbandonedValueException();
+    }
+    if (deadlines.getMax() > 0) {
+      report.omit(
+          key.describe(),
+          "its fields are imported, but here none of them expires. Run flotilla upgrade finalize, and import it again");
+    }
+    return header;
   }
 
   private void writeCollection(SourceKey key, Put.Builder put, ValueEncoder value) {

@@ -8,6 +8,7 @@ import dev.flotilla.redis.view.KeyType.Elements;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
@@ -20,9 +21,10 @@ final class ElementJson {
   private static final Pattern ID = Pattern.compile("([0-9]+)-([0-9]+)");
   private static final double MAX_EXACT_INTEGER = 0x1p53;
 
+  private static final String EXPIRES_AT = "expires_at_millis";
   private static final List<String> OF_VALUE = List.of("value", "value_base64");
   private static final List<String> OF_FIELD =
-      List.of("field", "field_base64", "value", "value_base64");
+      List.of("field", "field_base64", "value", "value_base64", EXPIRES_AT);
   private static final List<String> OF_SCORED = List.of("member", "member_base64", "score");
   private static final List<String> OF_ENTRY = List.of("id", "fields");
 
@@ -34,8 +36,12 @@ final class ElementJson {
         case Element.Value(ByteString value) when value.isValidUtf8() ->
             array.add(value.toStringUtf8());
         case Element.Value(ByteString value) -> put(array.addObject(), "value", value);
-        case Element.Field(ByteString name, ByteString value) ->
-            put(put(array.addObject(), "field", name), "value", value);
+        case Element.Field(ByteString name, ByteString value, long expiresAtMillis) -> {
+          ObjectNode field = put(put(array.addObject(), "field", name), "value", value);
+          if (expiresAtMillis != 0) {
+            field.put(EXPIRES_AT, expiresAtMillis);
+          }
+        }
         case Element.Scored(ByteString member, double score) ->
             putScore(put(array.addObject(), "member", member), score);
         case Element.Entry(Id id, List<Element.Field> fields) ->
@@ -92,7 +98,7 @@ final class ElementJson {
         }
         case FIELDS -> {
           ObjectNode field = LineFields.known(json, OF_FIELD);
-          yield new Element.Field(bytes(field, "field"), bytes(field, "value"));
+          yield new Element.Field(bytes(field, "field"), bytes(field, "value"), deadline(field));
         }
         case SCORED -> {
           ObjectNode scored = LineFields.known(json, OF_SCORED);
@@ -112,6 +118,16 @@ final class ElementJson {
     return ByteString.copyFrom(LineFields.bytes(object, name));
   }
 
+  private static long deadline(ObjectNode field) {
+    OptionalLong millis = LineFields.number(field, EXPIRES_AT);
+    if (millis.orElse(Long.MAX_VALUE) < LineFields.LEAST_LIKELY_MILLIS) {
+      throw new IllegalArgumentException(
+          EXPIRES_AT
+              + " counts milliseconds since 1970; leave it out for a field that does not expire");
+    }
+    return millis.orElse(0);
+  }
+
   private static double score(JsonNode score) {
     if (score.isMissingNode()) {
       throw new IllegalArgumentException("it has no score");
@@ -127,6 +143,9 @@ final class ElementJson {
     List<Element> fields = parse(Elements.FIELDS, "fields", entry.path("fields"));
     if (fields.isEmpty()) {
       throw new IllegalArgumentException("an entry needs a field");
+    }
+    if (fields.stream().anyMatch(field -> ((Element.Field) field).expiresAtMillis() != 0)) {
+      throw new IllegalArgumentException("the fields of an entry cannot expire");
     }
     return new Element.Entry(
         id(entry, "id"), fields.stream().map(Element.Field.class::cast).toList());

@@ -23,8 +23,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Reads the keys of JSON lines, and skips those that have expired. */
 public final class JsonSource implements KeySource {
-  /** A time in 1973. Seconds since 1970 stay below it until the year 5138. */
-  private static final long LEAST_LIKELY_MILLIS = 100_000_000_000L;
 
   private static final String PARTIAL_ADVICE =
       " Export again, or accept a part of an export with --partial.";
@@ -161,7 +159,7 @@ public final class JsonSource implements KeySource {
   }
 
   private long expiry(OptionalLong given) {
-    if (given.orElse(Long.MAX_VALUE) < LEAST_LIKELY_MILLIS) {
+    if (given.orElse(Long.MAX_VALUE) < LineFields.LEAST_LIKELY_MILLIS) {
       lineWarnings.accept(
           firstLine,
           "The key has expired, because expires_at_millis counts milliseconds since 1970."

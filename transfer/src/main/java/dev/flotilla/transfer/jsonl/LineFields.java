@@ -17,6 +17,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Reads and writes the fields of exported lines. A wrong one is an IllegalArgumentException. */
 final class LineFields {
+  /** A time in 1973. Seconds since 1970 stay below it until the year 5138. */
+  static final long LEAST_LIKELY_MILLIS = 100_000_000_000L;
+
   private static final Map<String, String> SPELLINGS =
       Map.of(
           "keyBase64", "key_base64",

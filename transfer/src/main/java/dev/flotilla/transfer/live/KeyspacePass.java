@@ -163,10 +163,13 @@ final class KeyspacePass {
     Set<ByteString> kept = new LinkedHashSet<>(keys);
     // After a restart, the target may have the only copy of a key.
     if (!deletable.isEmpty() && copy.hasKeptItsData(inspect()) && found.doubts.isEmpty()) {
-      for (Reply reply :
-          copy.retrying(() -> copy.target.server().in(database).each("DEL", deletable))) {
-        found.deleted += RedisReplies.integer(reply);
-      }
+      // A key that expires a moment later than its original must not count as a sign of a writer.
+      int lasting = copy.lastingInTarget(database, deletable).size();
+      long deleted =
+          copy.retrying(() -> copy.target.server().in(database).each("DEL", deletable)).stream()
+              .mapToLong(RedisReplies::integer)
+              .sum();
+      found.deleted += Math.min(lasting, deleted);
       deletable.forEach(kept::remove);
     }
     copy.lastingInTarget(database, List.copyOf(kept))

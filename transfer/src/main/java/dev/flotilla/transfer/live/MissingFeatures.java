@@ -5,6 +5,7 @@ import static dev.flotilla.transfer.resp.RedisLink.command;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.FieldDeadlines;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisReplies;
 import dev.flotilla.transfer.resp.RespKey;
@@ -13,10 +14,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** Finds what a source uses and this cluster lacks, where no type or value shows it. */
+/** Finds what a source uses and the target lacks, where no type or value shows it. */
 final class MissingFeatures {
-  private static final String EXPIRING = "its fields are copied, but here none of them expires";
 
   private static final int PIPELINE_FIELDS = 1_000;
 
@@ -44,8 +45,41 @@ final class MissingFeatures {
         || RedisReplies.text(refusal).contains("wrong number");
   }
 
+  /**
+   * Says what becomes of a hash whose fields expire; null if their deadlines can be copied.
+   *
+   * @param key any key of the copy, for probes that change nothing
+   */
+  static @Nullable String whyDeadlinesAreLost(
+      RedisLink source, CopyTarget target, RedisLink link, ByteString key) {
+    String lost =
+        "its fields are copied, but %s none of them expires. "
+            .formatted(target.isOurs() ? "here" : "there");
+    if (!allows(source, command("HPEXPIRETIME", key, "FIELDS", 1, ""))) {
+      return lost + "The source refuses HPEXPIRETIME";
+    }
+    if (allows(link, command("HPEXPIREAT", key, 0, "FIELDS", 0, ""))) {
+      return null;
+    }
+    return lost
+        + (target.isOurs()
+            ? "Run flotilla upgrade finalize, and copy it again"
+            : "That needs HPEXPIREAT, from Redis 7.4 or Valkey 9");
+  }
+
+  /**
+   * Whether a command succeeds, or gets as far as its key's type, or its wrong number of fields.
+   */
+  private static boolean allows(RedisLink server, List<ByteString> probe) {
+    Reply reply = server.pipeline(List.of(probe)).getFirst();
+    return reply instanceof Reply.Array
+        || RedisReplies.text(reply)
+            .matches("(?i)WRONGTYPE.*|ERR (?!unknown).*num(ber of )?fields.*");
+  }
+
   /** The hashes among these keys that have a field with a time to live, each with its reason. */
-  static Map<ByteString, String> expiringFields(RedisLink source, List<ByteString> names) {
+  static Map<ByteString, String> expiringFields(
+      RedisLink source, List<ByteString> names, String reason) {
     Map<ByteString, String> found = new LinkedHashMap<>();
     List<Reply> types = source.each("TYPE", names);
     List<ByteString> hashes =
@@ -54,22 +88,25 @@ final class MissingFeatures {
             .mapToObj(names::get)
             .toList();
     List<List<ByteString>> questions = new ArrayList<>();
-    for (RespKey hash : RespKey.open(source, hashes, () -> 0)) {
+    for (RespKey hash : RespKey.open(source, hashes, () -> 0, FieldDeadlines.IGNORED)) {
       hash.read(element -> {
         if (element instanceof Element.Field field && !found.containsKey(hash.name())) {
           questions.add(command("HTTL", hash.name(), "FIELDS", 1, field.name()));
         }
         if (questions.size() == PIPELINE_FIELDS) {
-          ask(source, questions, found);
+          ask(source, questions, reason, found);
         }
       });
     }
-    ask(source, questions, found);
+    ask(source, questions, reason, found);
     return found;
   }
 
   private static void ask(
-      RedisLink source, List<List<ByteString>> questions, Map<ByteString, String> found) {
+      RedisLink source,
+      List<List<ByteString>> questions,
+      String reason,
+      Map<ByteString, String> found) {
     List<Reply> replies = source.pipeline(questions);
     for (int i = 0; i < replies.size(); i++) {
       ByteString key = questions.get(i).get(1);
@@ -77,7 +114,7 @@ final class MissingFeatures {
       if (replies.get(i) instanceof Reply.Array times) {
         if (times.items().stream()
             .anyMatch(t -> t instanceof Reply.Int left && left.value() >= 0)) {
-          found.put(key, EXPIRING);
+          found.put(key, reason);
         }
       } else if (replies.get(i) instanceof Reply.Failure && !error.startsWith("WRONGTYPE")) {
         found.put(key, "its fields are copied, but HTTL does not tell if they expire: " + error);

@@ -42,6 +42,9 @@ public final class RedisChanges implements ChangeFeed {
   private long failovers;
   private boolean readsStatistics = true;
 
+  /** The key of the last event, if that was hexpired. The del that may follow is no client's. */
+  private volatile @Nullable ByteString expiringHash;
+
   // Writes without any notification refute the operator's word on the setting.
   private boolean hasCountedWrites;
   private volatile boolean hasHeardOfWrites;
@@ -169,14 +172,14 @@ public final class RedisChanges implements ChangeFeed {
     ByteString key = isByKey ? channel.substring(start.end()) : text;
     String event = (isByKey ? text : channel.substring(start.end())).toStringUtf8();
     int database = Integer.parseInt(start.group(2));
-    if (!hasHeardOfWrites && !event.matches("expired|evicted|keymiss")) {
+    boolean isExpiry =
+        event.endsWith("expired") || (event.equals("del") && key.equals(expiringHash));
+    expiringHash = isExpiry && !event.equals("expired") ? key : null;
+    if (!hasHeardOfWrites && !isExpiry && !event.matches("evicted|keymiss")) {
       hasHeardOfWrites = true;
     }
     if (scope.has(database, key) && !event.equals("keymiss")) {
-      batch.add(
-          new DatabaseKey(database, key),
-          event.endsWith("expired"),
-          KEEPS_ENTRIES.matcher(event).matches());
+      batch.add(new DatabaseKey(database, key), isExpiry, KEEPS_ENTRIES.matcher(event).matches());
     }
   }
 

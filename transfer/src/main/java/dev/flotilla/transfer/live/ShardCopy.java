@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.resp.DeltaSync;
+import dev.flotilla.transfer.resp.FieldDeadlines;
 import dev.flotilla.transfer.resp.ListSync;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
@@ -66,6 +67,11 @@ public final class ShardCopy implements AutoCloseable {
   private int batchKeys = FIRST_BATCH_KEYS;
   private @Nullable DirectWrites direct;
   private @Nullable DirectReads directReads;
+
+  /** Null until the servers were probed with the first key. */
+  private @Nullable FieldDeadlines deadlines;
+
+  private @Nullable String whyDeadlinesAreLost;
   private long outages;
   private boolean hasSeenOtherPrefix;
 
@@ -228,11 +234,19 @@ public final class ShardCopy implements AutoCloseable {
         return result;
       }
       // An interrupted attempt may have left gaps among the entries.
-      return DeltaSync.run(
-          original,
-          keepsOldEntries && outages == outagesBefore,
-          target.server().in(key.database()),
-          writer(key.database(), clock));
+      DeltaSync.Result result =
+          DeltaSync.run(
+              original,
+              keepsOldEntries && outages == outagesBefore,
+              target.server().in(key.database()),
+              writer(key.database(), clock));
+      // Fields that expire between the reads of a delta look like differences.
+      return result == DeltaSync.Result.DIFFERS
+              && original.type() == KeyType.HASH
+              && whyDeadlinesAreLost == null
+              && differing(key.database(), List.of(key.name())).isEmpty()
+          ? DeltaSync.Result.UPDATED
+          : result;
     });
   }
 
@@ -255,12 +269,14 @@ public final class ShardCopy implements AutoCloseable {
     });
   }
 
-  /** Returns the hashes among these keys that have expiring fields, each with a reason. */
+  /** Returns the hashes among these keys whose deadlines are not copied, each with a reason. */
   Map<ByteString, String> expiringFields(int database, List<ByteString> keys, SourceState state)
       throws InterruptedException {
+    String reason = whyDeadlinesAreLost;
     return retrying(() ->
-        MissingFeatures.mayExpireFields(source.server.in(database), state, database)
-            ? MissingFeatures.expiringFields(source.server.in(database), keys)
+        reason != null
+                && MissingFeatures.mayExpireFields(source.server.in(database), state, database)
+            ? MissingFeatures.expiringFields(source.server.in(database), keys, reason)
             : Map.of());
   }
 
@@ -268,7 +284,12 @@ public final class ShardCopy implements AutoCloseable {
   List<ByteString> lastingInTarget(int database, List<ByteString> keys)
       throws InterruptedException {
     return retrying(() ->
-        RespKey.open(target.server().in(database), keys, host::currentTimeMillis).stream()
+        RespKey.open(
+                target.server().in(database),
+                keys,
+                host::currentTimeMillis,
+                deadlinesAt(target.server()))
+            .stream()
             .filter(key -> !key.isGoneOrAboutTo())
             .map(RespKey::name)
             .toList());
@@ -301,7 +322,7 @@ public final class ShardCopy implements AutoCloseable {
     RedisLink link = server.in(database);
     return directReads.read(
         database,
-        names.stream().map(name -> RespKey.absent(link, name, clock)).toList(),
+        names.stream().map(name -> RespKey.absent(link, name, clock, deadlinesAt(server))).toList(),
         clockOf(server));
   }
 
@@ -309,10 +330,30 @@ public final class ShardCopy implements AutoCloseable {
     return names.stream().filter(name -> !known.containsKey(name)).toList();
   }
 
+  private void probeDeadlines(int database, ByteString key) {
+    whyDeadlinesAreLost =
+        MissingFeatures.whyDeadlinesAreLost(
+            source.server.in(database), target, target.server().in(database), key);
+    deadlines =
+        whyDeadlinesAreLost == null
+            ? FieldDeadlines.between(clockOf(source.server), clockOf(target.server()))
+            : FieldDeadlines.IGNORED;
+  }
+
+  private FieldDeadlines deadlinesAt(RedisEndpoint server) {
+    FieldDeadlines ofSource = Objects.requireNonNullElse(deadlines, FieldDeadlines.IGNORED);
+    return server.equals(source.server) ? ofSource : ofSource.ofTarget();
+  }
+
   private List<RespKey> open(int database, List<ByteString> names, LongSupplier clock) {
+    if (deadlines == null && !names.isEmpty() && database < target.databases()) {
+      probeDeadlines(database, names.getFirst());
+    }
     Map<ByteString, RespKey> known = readDirectly(source.server, database, names, clock);
     List<RespKey> keys = new ArrayList<>(known.values());
-    keys.addAll(RespKey.open(source.server.in(database), without(names, known), clock));
+    keys.addAll(
+        RespKey.open(
+            source.server.in(database), without(names, known), clock, deadlinesAt(source.server)));
     for (RespKey key : keys) {
       readKeys.accept(database, key);
       if (key.type() != null) {

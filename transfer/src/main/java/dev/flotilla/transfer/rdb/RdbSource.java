@@ -166,9 +166,6 @@ public final class RdbSource implements KeySource {
       report.countExpired(); // all fields of a hash have expired
       throw new AbandonedValueException();
     }
-    if (value.hasExpiringFields()) {
-      report.omit(describe(key), "its fields are imported, but here none of them expires");
-    }
     return value.header();
   }
 

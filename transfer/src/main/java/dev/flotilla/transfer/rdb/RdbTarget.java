@@ -1,6 +1,7 @@
 package dev.flotilla.transfer.rdb;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.rdb.RdbDialect;
 import dev.flotilla.redis.rdb.RdbFileWriter;
 import dev.flotilla.redis.rdb.RdbValueWriter;
 import dev.flotilla.redis.tree.CollectionHeader;
@@ -25,10 +26,13 @@ public final class RdbTarget implements KeyTarget {
   private final RdbFileWriter file;
   private final ScratchFiles scratch;
   private final CopyReport report;
+  private final RdbDialect dialect;
   private long others;
+  private long hashesWithDeadlines;
 
-  public RdbTarget(PrintStream out, ScratchFiles scratch, CopyReport report) {
-    this.file = new RdbFileWriter(new ExportOutput(out, report));
+  public RdbTarget(PrintStream out, RdbDialect dialect, ScratchFiles scratch, CopyReport report) {
+    this.file = new RdbFileWriter(new ExportOutput(out, report), dialect);
+    this.dialect = dialect;
     this.scratch = scratch;
     this.report = report;
   }
@@ -56,6 +60,7 @@ public final class RdbTarget implements KeyTarget {
           value,
           header);
       report.countWritten();
+      hashesWithDeadlines += value.hasDeadlines() ? 1 : 0;
       if (value.hasDisputedSize()) {
         report.note(
             "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
@@ -86,6 +91,11 @@ public final class RdbTarget implements KeyTarget {
   @Override
   public void finish() {
     file.finish();
+    if (hashesWithDeadlines > 0 && dialect == RdbDialect.REDIS) {
+      report.note(
+          "note: %,d hashes have fields that expire, so the file needs Redis 7.4 or later. For Valkey 9, use --format valkey."
+              .formatted(hashesWithDeadlines));
+    }
     if (others > 0) {
       report.note(
           "warning: %,d keys are left out, because they are not below redis/0/ to redis/15/. Export them as JSON lines."

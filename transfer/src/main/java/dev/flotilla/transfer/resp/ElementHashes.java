@@ -33,7 +33,8 @@ final class ElementHashes {
     switch (element) {
       case Element.Value(ByteString value) ->
           put(hash, type == KeyType.STRING ? withoutCachedCount(value) : value);
-      case Element.Field(ByteString name, ByteString value) -> put(hash, name, value);
+      case Element.Field(ByteString name, ByteString value, long expiresAtMillis) ->
+          put(hash.putLong(expiresAtMillis), name, value);
       // Some encodings of Redis store -0 as 0.
       case Element.Scored(ByteString member, double score) ->
           put(hash.putDouble(score + 0.0), member);

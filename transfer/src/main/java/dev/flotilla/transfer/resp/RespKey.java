@@ -24,10 +24,14 @@ import org.jspecify.annotations.Nullable;
 /** One key of a server. Its type, expiry and first page are read together with those of others. */
 public final class RespKey {
   /** Where times to live are copied, not instants, they differ by the time that a write takes. */
-  private static final long EXPIRY_TOLERANCE_MILLIS = 5_000;
+  static final long EXPIRY_TOLERANCE_MILLIS = 5_000;
 
   private static final int FIRST_PAGE = 100;
   private static final int MAX_PAGE = 1_000;
+
+  /** A pipeline is sent before its replies are read, and deadlines are asked for field by field. */
+  private static final int MAX_PIPELINE_WORDS = 16_000;
+
   private static final Map<ByteString, KeyType> TYPES =
       Stream.concat(Stream.of(KeyType.STRING), KeyType.collections().stream())
           .collect(
@@ -37,6 +41,7 @@ public final class RespKey {
   private final RedisLink link;
   private final ByteString name;
   private final LongSupplier clockMillis;
+  private final FieldDeadlines deadlines;
   private @Nullable KeyType type;
   private boolean isTypeAssumed;
   private @Nullable String problem;
@@ -49,16 +54,19 @@ public final class RespKey {
   /** The expiry on the server's own clock, which Redis tells from 7.0 on; otherwise 0. */
   private long instantMillis;
 
-  private RespKey(RedisLink link, ByteString name, LongSupplier clockMillis) {
+  private RespKey(
+      RedisLink link, ByteString name, LongSupplier clockMillis, FieldDeadlines deadlines) {
     this.link = link;
     this.name = name;
     this.clockMillis = clockMillis;
+    this.deadlines = deadlines;
   }
 
-  /** Opens keys in two round trips, and a third if there are streams. */
+  /** Opens keys in two round trips, and one more each if there are streams or hashes. */
   public static List<RespKey> open(
-      RedisLink link, List<ByteString> names, LongSupplier clockMillis) {
-    List<RespKey> keys = names.stream().map(name -> new RespKey(link, name, clockMillis)).toList();
+      RedisLink link, List<ByteString> names, LongSupplier clockMillis, FieldDeadlines deadlines) {
+    List<RespKey> keys =
+        names.stream().map(name -> new RespKey(link, name, clockMillis, deadlines)).toList();
     Pipeline pipeline = new Pipeline(link);
     for (RespKey key : keys) {
       pipeline.add(command("TYPE", key.name), key::setType);
@@ -72,6 +80,8 @@ public final class RespKey {
       key.requestInstant(pipeline);
     }
     pipeline.run();
+    keys.forEach(key -> key.requestDeadlines(pipeline));
+    pipeline.run();
     return keys;
   }
 
@@ -83,7 +93,8 @@ public final class RespKey {
     List<RespKey> copies = new ArrayList<>();
     Pipeline pipeline = new Pipeline(link);
     for (RespKey original : originals) {
-      RespKey copy = new RespKey(link, original.name, original.clockMillis);
+      RespKey copy =
+          new RespKey(link, original.name, original.clockMillis, original.deadlines.ofTarget());
       copy.type = original.type == null ? KeyType.UNKNOWN : original.type;
       copy.isTypeAssumed = true;
       copy.stream = original.stream;
@@ -93,12 +104,18 @@ public final class RespKey {
       copies.add(copy);
     }
     pipeline.run();
+    copies.forEach(key -> key.requestDeadlines(pipeline));
+    pipeline.run();
+    // The copy of an absent key may be a hash that is about to lose its last field.
+    copies.replaceAll(copy ->
+        copy.type == KeyType.UNKNOWN && copy.deadlines.areCopied() ? copy.reopenAt(link) : copy);
     return copies;
   }
 
   /** Returns a key that is known to be absent. */
-  public static RespKey absent(RedisLink link, ByteString name, LongSupplier clockMillis) {
-    return new RespKey(link, name, clockMillis);
+  public static RespKey absent(
+      RedisLink link, ByteString name, LongSupplier clockMillis, FieldDeadlines deadlines) {
+    return new RespKey(link, name, clockMillis, deadlines);
   }
 
   /**
@@ -109,7 +126,15 @@ public final class RespKey {
   public void preload(
       KeyType kind, List<Element> elements, long expiresAtMillis, long serverMillis) {
     type = kind;
-    firstPage = new ElementPage(elements, null);
+    firstPage =
+        new ElementPage(
+            kind == KeyType.HASH
+                ? elements.stream()
+                    .filter(field -> !((Element.Field) field).hasExpired(serverMillis))
+                    .map(deadlines::onTargetClock)
+                    .toList()
+                : elements,
+            null);
     instantMillis = expiresAtMillis;
     if (expiresAtMillis != 0) {
       setTimeToLive(Reply.integer(Math.max(0, expiresAtMillis - serverMillis)));
@@ -118,7 +143,7 @@ public final class RespKey {
 
   /** Opens the key of this name at another server. */
   RespKey reopenAt(RedisLink other) {
-    return open(other, List.of(name), clockMillis).getFirst();
+    return open(other, List.of(name), clockMillis, deadlines.ofTarget()).getFirst();
   }
 
   private void setType(Reply reply) {
@@ -179,6 +204,27 @@ public final class RespKey {
             }
           });
     }
+  }
+
+  private boolean needsDeadlines(ElementPage page) {
+    return type == KeyType.HASH && deadlines.areCopied() && !page.elements().isEmpty();
+  }
+
+  private void requestDeadlines(Pipeline pipeline) {
+    ElementPage page = firstPage;
+    if (page != null && needsDeadlines(page)) {
+      pipeline.add(
+          FieldDeadlines.request(name, page),
+          reply -> firstPage = isTooLarge(reply) ? null : withDeadlines(page, reply));
+    }
+  }
+
+  private @Nullable ElementPage withDeadlines(ElementPage page, Reply reply) {
+    if (reply instanceof Reply.Failure) {
+      refused(reply);
+      return null;
+    }
+    return deadlines.addTo(page, reply);
   }
 
   private void refused(Reply failure) {
@@ -262,7 +308,16 @@ public final class RespKey {
   public boolean isGoneOrAboutTo() {
     return type == null
         || (deadlineMillis != 0
-            && deadlineMillis - clockMillis.getAsLong() <= EXPIRY_TOLERANCE_MILLIS);
+            && deadlineMillis - clockMillis.getAsLong() <= EXPIRY_TOLERANCE_MILLIS)
+        || isAboutToLoseItsLastField();
+  }
+
+  private boolean isAboutToLoseItsLastField() {
+    return type == KeyType.HASH
+        && firstPage != null
+        && firstPage.next() == null
+        && firstPage.elements().stream()
+            .allMatch(field -> ((Element.Field) field).hasExpired(deadlines.horizonMillis()));
   }
 
   /** Reads all elements. A stream's groups come first, as {@link RespTarget} needs them. */
@@ -342,7 +397,11 @@ public final class RespKey {
                 List.of(ElementPage.request(kind, name, from, count, stream.header().lastId())))
             .getFirst();
     if (!(reply instanceof Reply.Failure)) {
-      return ElementPage.of(kind, reply, from, count);
+      ElementPage page = ElementPage.of(kind, reply, from, count);
+      return needsDeadlines(page)
+          ? withDeadlines(
+              page, link.pipeline(List.of(FieldDeadlines.request(name, page))).getFirst())
+          : page;
     }
     if (!isTooLarge(reply) || count == 1) {
       refused(reply);
@@ -359,7 +418,7 @@ public final class RespKey {
     boolean isSame =
         (type == null || copy.type == null)
             ? isGoneOrAboutTo() && copy.isGoneOrAboutTo()
-            : matchesMetadata(copy) && digest() == copy.digest();
+            : matchesMetadata(copy) && matchesElements(copy);
     return isSame && problem == null && copy.problem == null;
   }
 
@@ -369,14 +428,15 @@ public final class RespKey {
         && stream.matches(copy.stream);
   }
 
-  /** The digest is a sum, because two servers scan a set in different orders. */
-  private long digest() {
-    long[] sum = {0};
-    long[] index = {0};
+  private boolean matchesElements(RespKey copy) {
     KeyType kind = Objects.requireNonNull(type);
-    read(element ->
-        sum[0] += ElementHashes.hash(kind, element, kind == KeyType.LIST ? index[0]++ : 0));
-    return sum[0];
+    long startMillis = deadlines.horizonMillis();
+    ValueDigest own = new ValueDigest(kind, startMillis);
+    ValueDigest other = new ValueDigest(kind, startMillis);
+    read(own);
+    copy.read(other);
+    long endMillis = deadlines.horizonMillis();
+    return own.after(endMillis) == other.after(endMillis);
   }
 
   /** Commands with a handler for each reply. */
@@ -385,6 +445,8 @@ public final class RespKey {
     private final List<List<ByteString>> commands = new ArrayList<>();
     private final List<Consumer<Reply>> handlers = new ArrayList<>();
 
+    private int words;
+
     Pipeline(RedisLink link) {
       this.link = link;
     }
@@ -392,6 +454,10 @@ public final class RespKey {
     void add(List<ByteString> command, Consumer<Reply> handler) {
       commands.add(command);
       handlers.add(handler);
+      words += command.size();
+      if (words > MAX_PIPELINE_WORDS) {
+        run();
+      }
     }
 
     void run() {
@@ -399,6 +465,7 @@ public final class RespKey {
       handlers.forEach(handler -> handler.accept(replies.next()));
       commands.clear();
       handlers.clear();
+      words = 0;
     }
   }
 }

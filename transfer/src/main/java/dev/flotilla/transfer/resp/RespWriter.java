@@ -36,6 +36,13 @@ public final class RespWriter {
   private final List<ByteString> keys = new ArrayList<>();
   private final Map<ByteString, String> failures = new LinkedHashMap<>();
   private final Set<ByteString> withoutGroups = new LinkedHashSet<>();
+
+  private record Deadline(ByteString key, long atMillis) {}
+
+  /** The fields that get each deadline at the end of the pipeline, so that HSETs stay long. */
+  private final Map<Deadline, List<ByteString>> deadlines = new LinkedHashMap<>();
+
+  private int fieldsWithDeadlines;
   private long pipelineBytes;
 
   /** The name of the last command, if it takes further elements. */
@@ -76,7 +83,10 @@ public final class RespWriter {
     switch (element) {
       case Element.Value(ByteString value) ->
           append(type == KeyType.LIST ? "RPUSH" : "SADD", key, value);
-      case Element.Field(ByteString name, ByteString value) -> append("HSET", key, name, value);
+      case Element.Field(ByteString name, ByteString value, long expiresAtMillis) -> {
+        append("HSET", key, name, value);
+        expireField(key, name, expiresAtMillis);
+      }
       case Element.Scored(ByteString member, double score) ->
           append("ZADD", key, ByteString.copyFromUtf8(Double.toString(score)), member);
       case Element.Entry entry -> {
@@ -168,6 +178,26 @@ public final class RespWriter {
     }
   }
 
+  private void expireField(ByteString key, ByteString field, long atMillis) {
+    if (atMillis != 0 && !failures.containsKey(key)) {
+      deadlines.computeIfAbsent(new Deadline(key, atMillis), _ -> new ArrayList<>()).add(field);
+      pipelineBytes += key.size() + field.size();
+      if (++fieldsWithDeadlines == COMMAND_WORDS) {
+        flush();
+      }
+    }
+  }
+
+  private void enqueueDeadlines() {
+    deadlines.forEach((deadline, fields) -> {
+      commands.add(command("HPEXPIREAT", deadline.key, deadline.atMillis, "FIELDS", fields.size()));
+      commands.getLast().addAll(fields);
+      keys.add(deadline.key);
+    });
+    deadlines.clear();
+    fieldsWithDeadlines = 0;
+  }
+
   void send(ByteString key, Object... words) {
     enqueue(key, command(words));
   }
@@ -221,6 +251,7 @@ public final class RespWriter {
   }
 
   void flush() {
+    enqueueDeadlines();
     List<Reply> replies = target.pipeline(commands);
     for (int i = 0; i < replies.size(); i++) {
       if (replies.get(i) instanceof Reply.Failure failure) {

@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -349,5 +350,28 @@ class FileImportTest {
                     .replace('\'', '"')))
         .hasMessageContaining("level 6");
     assertThat(sent).isEmpty();
+  }
+
+  private static String hashWith(String... deadlines) {
+    return Stream.of(deadlines)
+        .map(at -> "{\"field\":\"f%s\",\"value\":\"v\",\"expires_at_millis\":%s}".formatted(at, at))
+        .collect(
+            Collectors.joining(
+                ",", "{\"key\":\"redis/0/h\",\"type\":\"hash\",\"elements\":[", "]}"));
+  }
+
+  @Test
+  void belowLevel7ExpiredFieldsStayGoneAndLostDeadlinesAreNamed() throws Exception {
+    level = Levels.V0_5;
+    assertThat(written(hashWith("1700000000000"))).isZero();
+    assertThat(written(hashWith("1700000000000", "1900000000000"))).isOne();
+    assertThat(sent.toString()).contains("f1900000000000").doesNotContain("f1700000000000");
+    assertThat(warnings).singleElement().asString().contains("flotilla upgrade finalize");
+  }
+
+  @Test
+  void aDeadlineOfAFieldInSecondsIsRefused() {
+    assertThatThrownBy(() -> written(hashWith("1900000000")))
+        .hasMessageContaining("milliseconds since 1970");
   }
 }

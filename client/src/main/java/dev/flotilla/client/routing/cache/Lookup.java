@@ -71,6 +71,11 @@ public abstract class Lookup {
     return groupMillis;
   }
 
+  /** The time of one key's group, as its leader has last told it. Call it on the loop. */
+  public final long groupMillis(int index) {
+    return groups[index].view.groupMillis();
+  }
+
   public final int group(int index) {
     return groups[index].id;
   }

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.SizeSums;
 import dev.flotilla.proto.kv.v1.Status;
@@ -212,6 +213,9 @@ public sealed interface KvAnswer extends GroupAnswer {
   /** A group's key counters. {@code epoch} and {@code frozen} are as in {@link Keys}. */
   record Counted(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
       implements KvAnswer {}
+
+  /** A page of the hashes that have fields to remove. */
+  record Due(int group, long term, DueKeyPage page) implements KvAnswer {}
 
   /**
    * @param sizeBytes of the value

@@ -6,6 +6,7 @@ import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SlotRun;
@@ -431,6 +432,23 @@ public sealed interface KvRequest {
     @Override
     public List<KeyUse> uses() {
       return QueryOperation.COUNT.uses(message());
+    }
+  }
+
+  /** Lists one group's hashes that have fields to remove. The answer is {@link KvAnswer.Due}. */
+  record DueKeys(int group, ListDueKeys list) implements KvRequest {
+    Query message() {
+      return Query.newBuilder().setDueKeys(list).build();
+    }
+
+    @Override
+    public Op op() {
+      return Op.of(QueryOperation.DUE_KEYS);
+    }
+
+    @Override
+    public List<KeyUse> uses() {
+      return QueryOperation.DUE_KEYS.uses(message());
     }
   }
 

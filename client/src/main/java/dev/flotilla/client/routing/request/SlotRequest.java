@@ -38,6 +38,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
           scan.slots() == null ? scan.group() : slots.groupOf(scan.slots().getSlots(0));
       case KvRequest.Probe probe -> probe.group();
       case KvRequest.Count count -> count.group();
+      case KvRequest.DueKeys due -> due.group();
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw notOneRequest();
     };
@@ -95,6 +96,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               .build()
               .toByteString();
       case KvRequest.Count count -> count.message().toByteString();
+      case KvRequest.DueKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
       case KvRequest.Probe unused ->
           numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
@@ -226,6 +228,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
+    if (result.hasDueKeys()) {
+      return new KvAnswer.Due(group, term, result.getDueKeys());
+    }
     if (result.hasCount()) {
       return new KvAnswer.Counted(
           group, term, result.getCount(), result.getEpoch(), result.getFrozen());

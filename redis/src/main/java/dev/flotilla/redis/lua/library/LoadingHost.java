@@ -1,11 +1,12 @@
 package dev.flotilla.redis.lua.library;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
 /** The host of a library that only registers its functions, and can reach no command meanwhile. */
-record LoadingHost(boolean mustBeBrief) implements ScriptHost {
+record LoadingHost(boolean mustBeBrief, RedisRelease release) implements ScriptHost {
   @Override
   public Reply call(List<ByteString> command) {
     throw new IllegalStateException("a library has called a command while it was loaded");

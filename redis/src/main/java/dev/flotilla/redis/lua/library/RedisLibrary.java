@@ -22,19 +22,19 @@ final class RedisLibrary {
   private RedisLibrary() {}
 
   /** What there is both while a library is loaded and while a script runs. */
-  static LibraryTable common(LuaBudget budget) {
+  static LibraryTable common(LuaBudget budget, RedisRelease release) {
     return new LibraryTable(budget)
         .function("log", RedisLibrary::log)
         .value("LOG_DEBUG", 0.0)
         .value("LOG_VERBOSE", 1.0)
         .value("LOG_NOTICE", 2.0)
         .value("LOG_WARNING", 3.0)
-        .value("REDIS_VERSION", RedisRelease.TEXT)
-        .value("REDIS_VERSION_NUM", (double) RedisRelease.NUMBER);
+        .value("REDIS_VERSION", release.text)
+        .value("REDIS_VERSION_NUM", (double) release.number);
   }
 
-  static LuaTable create(LuaBudget budget) {
-    return common(budget)
+  static LuaTable create(LuaBudget budget, RedisRelease release) {
+    return common(budget, release)
         .function("call", a -> call(a, true))
         .function("pcall", a -> call(a, false))
         .function("error_reply", RedisLibrary::errorReply)

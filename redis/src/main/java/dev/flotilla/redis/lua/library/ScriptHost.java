@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lua.library;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
@@ -25,6 +26,9 @@ public interface ScriptHost {
 
   /** Whether the run shares its thread with others that must not wait for long. */
   boolean mustBeBrief();
+
+  /** The release that {@code redis.REDIS_VERSION} names. */
+  RedisRelease release();
 
   default JobLimits limits() {
     return JobLimits.ORDINARY;

@@ -10,11 +10,15 @@ import dev.flotilla.redis.lua.vm.LuaMachine;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaUserdata;
 import dev.flotilla.redis.lua.vm.LuaValues;
+import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.JobLimits;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a script, with everything that the script can change. */
@@ -35,10 +39,11 @@ public final class ScriptRun extends LuaMachine {
   private static final int COPIED_ARGUMENT_BYTES = 8 << 20;
 
   private static final LuaTable STRING_METATABLE;
-  private static final LuaTable GLOBALS;
+  private static final Map<RedisRelease, LuaTable> GLOBALS = new EnumMap<>(RedisRelease.class);
 
   /** All that a library sees while it registers its functions. */
-  private static final LuaTable LOADING_GLOBALS;
+  private static final Map<RedisRelease, LuaTable> LOADING_GLOBALS =
+      new EnumMap<>(RedisRelease.class);
 
   /** {@code cjson.null}. */
   static final LuaUserdata NULL;
@@ -48,27 +53,32 @@ public final class ScriptRun extends LuaMachine {
     NULL = new LuaUserdata(budget);
     LuaTable strings = StringLibrary.create(budget);
     STRING_METATABLE = new LibraryTable(budget).value("__index", strings).frozen();
-    LuaTable globals =
-        BaseLibrary.create(budget)
-            .value("string", strings)
-            .value("table", TableLibrary.create(budget))
-            .value("math", MathLibrary.create(budget))
-            .value("coroutine", CoroutineLibrary.create(budget))
-            .value("bit", BitLibrary.create(budget))
-            .value("struct", StructLibrary.create(budget))
-            .value("cmsgpack", MessagePackLibrary.create(budget))
-            .value("cjson", JsonLibrary.create(budget, NULL))
-            .value("redis", RedisLibrary.create(budget))
-            .value("_G", false)
-            .value("KEYS", false)
-            .value("ARGV", false)
-            .open();
-    GLOBALS = strict(budget, globals);
-    LibraryTable loading =
-        RedisLibrary.common(budget).function("register_function", FunctionRegistry::register);
-    LOADING_GLOBALS =
-        strict(
-            budget, new LibraryTable(budget).value("redis", strict(budget, loading.open())).open());
+    for (RedisRelease release : RedisRelease.values()) {
+      LuaTable globals =
+          BaseLibrary.create(budget)
+              .value("string", strings)
+              .value("table", TableLibrary.create(budget))
+              .value("math", MathLibrary.create(budget))
+              .value("coroutine", CoroutineLibrary.create(budget))
+              .value("bit", BitLibrary.create(budget))
+              .value("struct", StructLibrary.create(budget))
+              .value("cmsgpack", MessagePackLibrary.create(budget))
+              .value("cjson", JsonLibrary.create(budget, NULL))
+              .value("redis", RedisLibrary.create(budget, release))
+              .value("_G", false)
+              .value("KEYS", false)
+              .value("ARGV", false)
+              .open();
+      GLOBALS.put(release, strict(budget, globals));
+      LibraryTable loading =
+          RedisLibrary.common(budget, release)
+              .function("register_function", FunctionRegistry::register);
+      LOADING_GLOBALS.put(
+          release,
+          strict(
+              budget,
+              new LibraryTable(budget).value("redis", strict(budget, loading.open())).open()));
+    }
   }
 
   final ScriptHost host;
@@ -96,7 +106,8 @@ public final class ScriptRun extends LuaMachine {
       LuaCode code, String sha, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
     LuaBudget budget = budgetOf(host);
     LuaTable globals =
-        GLOBALS.with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
+        Objects.requireNonNull(GLOBALS.get(host.release()))
+            .with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
     ScriptRun run = begin(budget, globals, host);
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));
@@ -112,8 +123,9 @@ public final class ScriptRun extends LuaMachine {
    * @throws CommandError if its code fails
    * @throws ScriptLimitException if it passes a limit
    */
-  public static List<FunctionRegistry.Declaration> declarations(LuaCode library, boolean brief) {
-    ScriptRun run = beginWithoutKeys(new LoadingHost(brief));
+  public static List<FunctionRegistry.Declaration> declarations(
+      LuaCode library, boolean brief, RedisRelease release) {
+    ScriptRun run = beginWithoutKeys(new LoadingHost(brief, release));
     run.budget().leaveAtMost(FunctionRegistry.MAX_STEPS);
     try {
       return run.load(library).declarations();
@@ -147,7 +159,10 @@ public final class ScriptRun extends LuaMachine {
   private static ScriptRun beginWithoutKeys(ScriptHost host) {
     LuaBudget budget = budgetOf(host);
     return begin(
-        budget, GLOBALS.with(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL), host);
+        budget,
+        Objects.requireNonNull(GLOBALS.get(host.release()))
+            .with(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL),
+        host);
   }
 
   private static LuaBudget budgetOf(ScriptHost host) {
@@ -169,7 +184,10 @@ public final class ScriptRun extends LuaMachine {
 
   /** Runs a library's code. The functions that it makes see the usual globals afterwards. */
   private FunctionRegistry load(LuaCode library) {
-    LuaTable forwarding = new LibraryTable(budget()).value("__index", LOADING_GLOBALS).open();
+    LuaTable forwarding =
+        new LibraryTable(budget())
+            .value("__index", Objects.requireNonNull(LOADING_GLOBALS.get(host.release())))
+            .open();
     LuaTable environment = new LuaTable(budget());
     environment.metatable(forwarding);
     FunctionRegistry functions = new FunctionRegistry();

@@ -1,25 +1,24 @@
-package dev.flotilla.kv.count;
+package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.record.KeyCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Recognizes the keys of the Redis port's databases, {@code redis/0/} to {@code redis/15/}. */
 public final class Databases {
-  static final int COUNT = 16;
+  public static final int COUNT = 16;
   public static final int NONE = -1;
 
   /** The keys of all databases lie from this key up to {@link #END}. */
-  static final ByteString START = ByteString.copyFromUtf8("redis/0");
+  public static final ByteString START = ByteString.copyFromUtf8("redis/0");
 
-  static final ByteString END = ByteString.copyFromUtf8("redis/:");
+  public static final ByteString END = ByteString.copyFromUtf8("redis/:");
 
   private static final byte[] ROOT = "redis/".getBytes(StandardCharsets.US_ASCII);
 
   private Databases() {}
 
-  static ByteString prefix(int database) {
+  public static ByteString prefix(int database) {
     return ByteString.copyFromUtf8("redis/" + database + "/");
   }
 

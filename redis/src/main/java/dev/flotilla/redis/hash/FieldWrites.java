@@ -1,0 +1,170 @@
+package dev.flotilla.redis.hash;
+
+import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.command.ExpiryCondition;
+import dev.flotilla.redis.command.Options;
+import dev.flotilla.redis.command.TimeScale;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.HashField;
+import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.TreeHash;
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.redis.view.KeyEvent;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** One run of a command that changes the deadlines of fields, or reads and deletes fields. */
+final class FieldWrites {
+  static final Reply NO_FIELD = Reply.integer(-2);
+  static final Reply NO_DEADLINE = Reply.integer(-1);
+  private static final Reply DELETED = Reply.integer(2);
+
+  private final CommandContext context;
+  private final List<ByteString> arguments;
+  private final ByteString key;
+  private final TreeHash hash;
+  private final Set<KeyEvent> events = new LinkedHashSet<>();
+  private int newDeadlines;
+
+  FieldWrites(CommandContext context, List<ByteString> arguments) {
+    this.context = context;
+    this.arguments = arguments;
+    this.key = arguments.get(1);
+    this.hash = LiveHashes.open(context, key);
+  }
+
+  private long now() {
+    return LiveHashes.now(context, key, hash);
+  }
+
+  Reply hexpire(TimeScale scale) {
+    FieldArguments given = new FieldArguments(arguments, this::now).parseHexpire(scale);
+    long deadline = given.deadline.orElseThrow();
+    return forEach(
+        given.fields,
+        field ->
+            given.conditions.stream()
+                    .allMatch(condition -> condition.holds(field.expiresAtMillis(), deadline))
+                ? expire(field, deadline)
+                : Reply.ZERO);
+  }
+
+  Reply hpersist() {
+    return forEach(FieldArguments.onlyFields(arguments), this::persist);
+  }
+
+  Reply hgetdel() {
+    return getAnd(FieldArguments.onlyFields(arguments), this::delete);
+  }
+
+  Reply hgetex() {
+    FieldArguments given = new FieldArguments(arguments, this::now).parseHgetex();
+    return getAnd(
+        given.fields,
+        field -> {
+          if (given.hasTtlKeyword) {
+            persist(field);
+          } else {
+            given.deadline.ifPresent(deadline -> expire(field, deadline));
+          }
+        });
+  }
+
+  /** Unlike the other commands, HSETEX reports a wrong argument before a wrong type. */
+  static Reply hsetex(CommandContext context, List<ByteString> arguments) {
+    new FieldArguments(arguments, () -> 0).parseHsetex();
+    return new FieldWrites(context, arguments).setFields();
+  }
+
+  private Reply setFields() {
+    FieldArguments given = new FieldArguments(arguments, this::now).parseHsetex();
+    boolean isExcluded =
+        given.conditions.contains(hash.exists() ? ExpiryCondition.NX : ExpiryCondition.XX);
+    for (int i = 0; given.fieldsMustExist != null && i < given.fields.size(); i += 2) {
+      isExcluded |= given.fieldsMustExist != (hash.get(given.fields.get(i)) != null);
+    }
+    if (isExcluded) {
+      return Reply.ZERO;
+    }
+    events.add(KeyEvent.HSET);
+    for (Options pairs = new Options(given.fields, 0); pairs.hasNext(); ) {
+      ByteString name = requireStorable(context, pairs.next());
+      ByteString value = requireStorable(context, pairs.next());
+      if (given.deadline.isPresent()) {
+        expire(new HashField(name, value), given.deadline.getAsLong());
+      } else {
+        hash.put(name, value, given.hasTtlKeyword ? hash.deadlineOf(name) : 0);
+      }
+    }
+    if (!hash.exists() && hash.isEmpty()) {
+      // With a past deadline, Redis creates the key and deletes it again.
+      context.report(key, KeyEvent.NEW);
+      events.add(KeyEvent.DEL);
+    }
+    return save(Reply.ONE);
+  }
+
+  private Reply forEach(List<ByteString> names, Function<HashField, Reply> change) {
+    List<Reply> replies = new ArrayList<>(names.size());
+    for (ByteString name : names) {
+      HashField field = hash.field(name);
+      replies.add(field == null ? NO_FIELD : change.apply(field));
+    }
+    return save(Reply.array(replies));
+  }
+
+  private Reply getAnd(List<ByteString> names, Consumer<HashField> change) {
+    return save(
+        HashCommands.values(
+            context,
+            names,
+            name -> {
+              HashField field = hash.field(name);
+              if (field == null) {
+                return null;
+              }
+              change.accept(field);
+              return field.value();
+            }));
+  }
+
+  private Reply expire(HashField field, long deadline) {
+    if (deadline <= now()) {
+      delete(field);
+      return DELETED;
+    }
+    hash.put(field.name(), field.value(), deadline);
+    newDeadlines++;
+    events.add(KeyEvent.HEXPIRE);
+    return Reply.ONE;
+  }
+
+  private Reply persist(HashField field) {
+    if (field.expiresAtMillis() == 0) {
+      return NO_DEADLINE;
+    }
+    hash.put(field.name(), field.value());
+    events.add(KeyEvent.HPERSIST);
+    return Reply.ONE;
+  }
+
+  private void delete(HashField field) {
+    hash.remove(field.name());
+    events.add(KeyEvent.HDEL);
+  }
+
+  private Reply save(Reply reply) {
+    if (newDeadlines > 0) {
+      LiveHashes.limitBacklog(hash, newDeadlines);
+    }
+    hash.save();
+    events.forEach(event -> context.report(key, event));
+    return reply;
+  }
+}

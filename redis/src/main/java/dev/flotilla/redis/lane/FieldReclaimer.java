@@ -1,0 +1,252 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.net.WarningLimit;
+import dev.flotilla.proto.kv.v1.DueKeyPage;
+import dev.flotilla.proto.kv.v1.ListDueKeys;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.command.Arguments;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.command.KeyPositions;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
+import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.syntax.Integers;
+import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.text.OneLine;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Expires and removes the hash fields that no command meets. It polls each group for its due keys,
+ * and runs an ordinary job on each. Every balancer does so, and competing jobs merely conflict.
+ *
+ * <p>An answer tells when to poll next. This balancer's own reads and writes of a near deadline
+ * bring the poll forward, so an idle cluster is rarely asked.
+ */
+public final class FieldReclaimer {
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long IDLE_PAUSE_MILLIS = 10_000;
+  private static final int PAGE_KEYS = 64;
+  private static final int MAX_BUSY_KEYS = 4 * PAGE_KEYS;
+
+  /** The jobs of one page of keys share this number of fields. */
+  private static final int PAGE_FIELDS = 1_024;
+
+  private static final ByteString NAME = ByteString.copyFromUtf8("RECLAIM");
+
+  /** The job's command, which is in no table that clients reach. */
+  private static final CommandSpec RECLAIM =
+      CommandTable.builder()
+          .group(CommandGroup.HASH)
+          .add(
+              "RECLAIM key count",
+              3,
+              KeyPositions.FIRST,
+              "Removes expired fields, and tells whether more are left.",
+              (context, arguments) ->
+                  Reply.flag(
+                      LiveHashes.reclaim(
+                          context, arguments.get(1), (int) Arguments.integer(arguments.get(2)))),
+              CommandFlag.WRITE)
+          .last();
+
+  private static final Logger LOG = LoggerFactory.getLogger(FieldReclaimer.class);
+
+  private final LaneContext context;
+  private final WarningLimit warnings;
+  private final LaneScheduler lanes;
+  private final Map<Integer, GroupPoller> pollers = new ConcurrentHashMap<>();
+  private long epoch;
+
+  public FieldReclaimer(LaneContext context, LaneScheduler lanes) {
+    this.context = context;
+    this.lanes = lanes;
+    this.warnings = new WarningLimit(context::nanoTime);
+  }
+
+  /**
+   * Follows the layout, and sets the timers of the polls that are near. Call it once per second.
+   */
+  public void tick() {
+    if (context.router.layout().level() < Levels.V0_6) {
+      return;
+    }
+    SlotTable slots = context.router.slots();
+    pollers.keySet().retainAll(slots.groups());
+    for (int group : slots.groups()) {
+      GroupPoller poller = pollers.computeIfAbsent(group, GroupPoller::new);
+      // A move may have brought keys that are due.
+      poller.pollWithin(slots.epoch() == epoch ? Long.MAX_VALUE : 0);
+    }
+    epoch = slots.epoch();
+  }
+
+  /** Notes that a key will have fields to remove. Any thread may call this method. */
+  public void expect(ByteString key, long inMillis) {
+    GroupPoller poller =
+        inMillis > 2 * IDLE_PAUSE_MILLIS ? null : pollers.get(context.groupOf(key));
+    if (poller != null
+        && !poller.hasNearDeadline.get()
+        && !poller.hasNearDeadline.getAndSet(true)) {
+      context.environment.loop().execute(() -> poller.pollWithin(MIN_PAUSE_NANOS));
+    }
+  }
+
+  private CompletableFuture<Reply> reclaim(ByteString key, int fields) {
+    int database = RedisKeys.databaseOf(key);
+    List<ByteString> words =
+        List.of(NAME, key.substring(RedisKeys.prefix(database).size()), Integers.format(fields));
+    Invocation command = new Invocation(RECLAIM, words, KeyRights.ALL, List.of(key), false, null);
+    CompletableFuture<Reply> reply = new CompletableFuture<>();
+    JobSource source = new JobSource();
+    source.isReclaimer = true;
+    lanes.add(
+        new Job(source, List.of(command), database, null, result -> reply.complete(result.reply())),
+        null);
+    return reply;
+  }
+
+  /** Works through the due keys of one group, a page at a time. */
+  private final class GroupPoller {
+    /** Whether a command has met a near deadline since the last pass began. */
+    final AtomicBoolean hasNearDeadline = new AtomicBoolean();
+
+    private final int group;
+
+    /** The keys whose jobs have not ended, or have failed within the last second. */
+    private final Set<ByteString> busyKeys = new HashSet<>();
+
+    private ByteString cursor = ByteString.EMPTY;
+    private long pollAtNanos = context.nanoTime();
+    private boolean isBusy;
+
+    /** Whether a key of this pass still has expired fields. */
+    private boolean hasBacklog;
+
+    GroupPoller(int group) {
+      this.group = group;
+    }
+
+    /** Timers cannot be cancelled, so a distant poll gets its timer from a later tick. */
+    void pollWithin(long nanos) {
+      long now = context.nanoTime();
+      long delayNanos = Math.clamp(pollAtNanos - now, 0, nanos);
+      long atNanos = now + delayNanos;
+      pollAtNanos = atNanos;
+      if (!isBusy && delayNanos <= TICK_NANOS) {
+        context.after(
+            delayNanos,
+            () -> {
+              if (!isBusy && pollAtNanos == atNanos && equals(pollers.get(group))) {
+                poll();
+              }
+            });
+      }
+    }
+
+    private void poll() {
+      long startNanos = context.nanoTime();
+      isBusy = true;
+      pollAtNanos = startNanos + TimeUnit.MILLISECONDS.toNanos(IDLE_PAUSE_MILLIS);
+      if (cursor.isEmpty()) {
+        hasNearDeadline.set(false);
+        hasBacklog = false;
+      }
+      ListDueKeys list = ListDueKeys.newBuilder().setFrom(cursor).setLimit(PAGE_KEYS).build();
+      Handover.then(
+          context.router.execute(
+              new KvRequest.DueKeys(group, list), ClusterTimeouts.call(context.router)),
+          context.environment.loop(),
+          answer -> {
+            if (answer instanceof KvAnswer.Due due) {
+              reclaimAll(due.page(), startNanos);
+            } else {
+              pause(TICK_NANOS);
+            }
+          });
+    }
+
+    /**
+     * Waits for the jobs only for a second, because a large transaction may hold a key for minutes.
+     */
+    private void reclaimAll(DueKeyPage page, long startNanos) {
+      List<ByteString> keys =
+          page.getKeysList().stream()
+              .filter(key -> !busyKeys.contains(key))
+              .limit(MAX_BUSY_KEYS - busyKeys.size())
+              .toList();
+      busyKeys.addAll(keys);
+      CompletableFuture<Boolean> done =
+          CompletableFuture.allOf(
+                  keys.stream()
+                      .map(key ->
+                          reclaim(key, PAGE_FIELDS / keys.size())
+                              .thenAccept(reply -> ended(key, reply)))
+                      .toArray(CompletableFuture<?>[]::new))
+              .thenApply(_ -> true);
+      if (!keys.isEmpty()) {
+        context.after(TICK_NANOS, () -> done.complete(false));
+      }
+      Handover.then(
+          done,
+          context.environment.loop(),
+          _ -> {
+            cursor = page.getNext();
+            pause(pauseAfter(page, context.nanoTime() - startNanos));
+          });
+    }
+
+    private void ended(ByteString key, Reply reply) {
+      hasBacklog |= reply.equals(Reply.ONE);
+      if (!(reply instanceof Reply.Failure failure)) {
+        busyKeys.remove(key);
+        return;
+      }
+      context.after(TICK_NANOS, () -> busyKeys.remove(key));
+      if (failure.text().toStringUtf8().startsWith("ERR") && warnings.isDue()) {
+        LOG.warn(
+            "the expired fields of {} cannot be removed: {}",
+            OneLine.ofBytes(key.toByteArray()),
+            failure.text().toStringUtf8());
+      }
+    }
+
+    private long pauseAfter(DueKeyPage page, long tookNanos) {
+      if (hasBacklog || !cursor.isEmpty()) {
+        return Math.min(tookNanos, MIN_PAUSE_NANOS); // leaves time for clients
+      }
+      if (hasNearDeadline.get() || page.getKeysCount() > 0) {
+        return MIN_PAUSE_NANOS;
+      }
+      long millis =
+          page.getNextDueMillis() == 0
+              ? IDLE_PAUSE_MILLIS
+              : Math.min(IDLE_PAUSE_MILLIS, page.getNextDueMillis());
+      // The jitter lets one balancer finish before the others ask.
+      return TimeUnit.MILLISECONDS.toNanos(millis) + context.random.nextLong(MIN_PAUSE_NANOS);
+    }
+
+    private void pause(long nanos) {
+      isBusy = false;
+      pollWithin(nanos);
+    }
+  }
+}

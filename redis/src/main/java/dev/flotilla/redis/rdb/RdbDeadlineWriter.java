@@ -1,0 +1,58 @@
+package dev.flotilla.redis.rdb;
+
+import dev.flotilla.redis.dump.Element;
+import java.nio.channels.SeekableByteChannel;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the fields of a hash that have deadlines, and writes the hash in a form that has them.
+ */
+final class RdbDeadlineWriter implements AutoCloseable {
+  private static final int ANY_SIZE = Integer.MAX_VALUE - 1;
+
+  private final RdbSpool fields;
+  private long earliestMillis = Long.MAX_VALUE;
+
+  RdbDeadlineWriter(@Nullable Supplier<SeekableByteChannel> files) {
+    fields = new RdbSpool(files);
+  }
+
+  void add(Element.Field field) {
+    earliestMillis = Math.min(earliestMillis, field.expiresAtMillis());
+    fields.out.number(field.expiresAtMillis()).string(field.name()).string(field.value());
+  }
+
+  /**
+   * @param persistent the names and values of the other fields, which this form encodes differently
+   *     too
+   * @param count the number of all fields
+   */
+  void writeTo(RdbOutput out, RdbSpool persistent, long count, RdbDialect dialect) {
+    if (dialect == RdbDialect.REDIS) {
+      out.littleEndian(earliestMillis, Long.BYTES);
+    }
+    out.number(count);
+    for (RdbInput in = fields.read(); !in.isAtEnd(); ) {
+      copyField(in.number(), in, out, dialect);
+    }
+    for (RdbInput in = persistent.read(); !in.isAtEnd(); ) {
+      copyField(0, in, out, dialect);
+    }
+  }
+
+  private void copyField(long deadline, RdbInput in, RdbOutput out, RdbDialect dialect) {
+    if (dialect == RdbDialect.REDIS) {
+      out.number(deadline == 0 ? 0 : deadline - earliestMillis + 1);
+    }
+    out.string(in.string(ANY_SIZE)).string(in.string(ANY_SIZE));
+    if (dialect == RdbDialect.VALKEY) {
+      out.littleEndian(deadline == 0 ? -1 : deadline, Long.BYTES);
+    }
+  }
+
+  @Override
+  public void close() {
+    fields.close();
+  }
+}

@@ -1,0 +1,228 @@
+package dev.flotilla.redis.tree;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.expiry.FieldExpiry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of a hash that have a deadline. One tree finds them by name, and one orders their
+ * names by deadline. The expired fields come first in that order, so ranks skip them without
+ * reading them.
+ */
+final class ExpiringFields {
+  /**
+   * A removal that lacks a page reads those of so many more fields, for the batch's next commands.
+   */
+  private static final int REMOVAL_READ_AHEAD = 64;
+
+  private record Deadline(long atMillis, ByteString name) {}
+
+  private final PageStore store;
+  private final Tree byName;
+  private final Tree byDeadline;
+  private final long shift;
+  private long watermark;
+  private long expired;
+
+  ExpiringFields(PageStore store) {
+    FieldExpiry header = Objects.requireNonNullElse(store.root.fieldExpiry, FieldExpiry.NONE);
+    store.root.addFurtherTrees();
+    this.store = store;
+    byName = new Tree(store, 1, store.sizes.hashRootBytes() / 2);
+    byDeadline = new Tree(store, 2);
+    shift = header.shift();
+    watermark = header.watermark();
+    expired = header.expiredFields();
+  }
+
+  /** The number of fields that have not expired. */
+  long size() {
+    return Math.max(0, byName.size() - expired);
+  }
+
+  /** The number of expired fields that are still stored. */
+  long expired() {
+    return expired;
+  }
+
+  long watermark() {
+    return watermark;
+  }
+
+  long bytes() {
+    return byName.bytes();
+  }
+
+  boolean isInRoot() {
+    return byName.top().isLeaf() && byDeadline.top().isLeaf();
+  }
+
+  private boolean isLive(HashField field) {
+    return field.expiresAtMillis() > watermark;
+  }
+
+  @Nullable HashField get(ByteString name) {
+    HashField field = byName.find(name.toByteArray()).read(this::field);
+    return field != null && isLive(field) ? field : null;
+  }
+
+  /**
+   * Stores a field whose deadline is above the watermark. Returns whether it replaces a live one.
+   */
+  boolean put(HashField field) {
+    byte[] name = field.name().toByteArray();
+    TreePath path = byName.find(name);
+    HashField old = path.read(this::field);
+    byte[] key = key(field.expiresAtMillis(), field.name());
+    byName.put(path, name, field.value().concat(ByteString.copyFrom(key, 0, Long.BYTES)));
+    if (old != null && old.expiresAtMillis() == field.expiresAtMillis()) {
+      return true;
+    }
+    byDeadline.put(byDeadline.find(key), key, ByteString.EMPTY);
+    return old != null && removeDeadline(old);
+  }
+
+  /** Removes a field even if it has expired, and returns whether it was live. */
+  boolean remove(ByteString name) {
+    TreePath path = byName.find(name.toByteArray());
+    HashField old = path.read(this::field);
+    byName.remove(path);
+    return old != null && removeDeadline(old);
+  }
+
+  private boolean removeDeadline(HashField field) {
+    byDeadline.remove(byDeadline.find(key(field.expiresAtMillis(), field.name())));
+    if (!isLive(field)) {
+      expired = Math.max(0, expired - 1);
+    }
+    return isLive(field);
+  }
+
+  /** Raises the watermark, which takes logarithmic time for any number of fields. */
+  void expireUpTo(long nowMillis) {
+    watermark = nowMillis;
+    expired = byDeadline.find(key(nowMillis + 1, ByteString.EMPTY)).rank();
+    store.markRootChanged();
+  }
+
+  /**
+   * Removes up to so many expired fields, and fewer if their leaves are larger than a page each.
+   */
+  void removeExpired(int count) {
+    long bytesLeft = (long) count * store.sizes.pageBytes();
+    long removed = 0;
+    for (Deadline due : deadlines().piece(0, Math.min(count, expired))) {
+      TreePath path = byName.find(due.name.toByteArray());
+      bytesLeft -= path.leafBytes();
+      byName.remove(path);
+      removed++;
+      if (bytesLeft < 0) {
+        break;
+      }
+    }
+    byDeadline.removeRange(0, removed);
+    expired -= removed;
+    if (store.incomplete() && count < REMOVAL_READ_AHEAD && bytesLeft >= 0) {
+      var _ =
+          lookUp(
+              deadlines().piece(0, Math.min(REMOVAL_READ_AHEAD, expired)),
+              (long) REMOVAL_READ_AHEAD * store.sizes.pageBytes());
+    }
+  }
+
+  /** All live fields, in no particular order. */
+  List<HashField> all() {
+    return expired > size()
+        ? range(0, size())
+        : fields().range(0, Long.MAX_VALUE, PagePrefetch.RANGE).stream()
+            .filter(this::isLive)
+            .toList();
+  }
+
+  /** Ranks count the live fields in the order of their deadlines. */
+  List<HashField> range(long from, long to) {
+    return lookUp(
+        deadlines().range(expired + from, expired + to, PagePrefetch.RANGE), Long.MAX_VALUE);
+  }
+
+  List<HashField> piece(long from, long to) {
+    return lookUp(deadlines().piece(expired + from, expired + to), TreeReader.SLICE_BYTES);
+  }
+
+  List<HashField> at(long rank) {
+    return lookUp(deadlines().at(new long[] {expired + rank}), Long.MAX_VALUE);
+  }
+
+  Slice<HashField> scan(long cursor, long count) {
+    Slice<HashField> slice = size() == 0 ? new Slice<>(0, List.of()) : fields().scan(cursor, count);
+    return new Slice<>(slice.cursor(), slice.items().stream().filter(this::isLive).toList());
+  }
+
+  /** Finds the fields of these deadlines, and stops once their leaves exceed a size. */
+  private List<HashField> lookUp(List<Deadline> deadlines, long maxLeafBytes) {
+    List<HashField> found = new ArrayList<>(deadlines.size());
+    long leafBytes = 0;
+    long bytes = 0;
+    for (int i = 0; i < deadlines.size() && leafBytes <= maxLeafBytes; i++) {
+      TreePath path = byName.find(deadlines.get(i).name.toByteArray());
+      leafBytes += path.leafBytes();
+      if (path.found) {
+        bytes += path.leaf().entryBytes(path.index());
+        store.limits.requireElements(found.size() + 1L, bytes);
+        found.add(field(path.leaf(), path.index()));
+      }
+    }
+    return found;
+  }
+
+  /** Returns the root's header for the present fields; null if none is stored. */
+  @Nullable FieldExpiry header(boolean hasPersistentFields) {
+    watermark = expired == 0 ? 0 : watermark;
+    if (byDeadline.size() == 0) {
+      return null;
+    }
+    long emptyAt = hasPersistentFields ? 0 : deadlineAt(byDeadline.size() - 1);
+    return new FieldExpiry(
+        0, emptyAt, size() == 0 ? 0 : deadlineAt(expired), watermark, shift, expired);
+  }
+
+  private long deadlineAt(long rank) {
+    Deadline found = byDeadline.at(rank, PagePrefetch.NONE).read(this::deadline);
+    return found == null ? 0 : found.atMillis;
+  }
+
+  private TreeReader<HashField> fields() {
+    return new TreeReader<>(byName, this::field);
+  }
+
+  private TreeReader<Deadline> deadlines() {
+    return new TreeReader<>(byDeadline, this::deadline);
+  }
+
+  private HashField field(Page leaf, int index) {
+    ByteString value = leaf.value(index);
+    return new HashField(
+        leaf.key(index),
+        value.substring(0, value.size() - Long.BYTES),
+        timeOf(leaf.valueNumber(index)));
+  }
+
+  private Deadline deadline(Page leaf, int index) {
+    return new Deadline(
+        timeOf(leaf.keyNumber(index, 0, Long.BYTES)), leaf.keyFrom(index, Long.BYTES));
+  }
+
+  private long timeOf(long stored) {
+    return (stored ^ Long.MIN_VALUE) + shift;
+  }
+
+  private byte[] key(long atMillis, ByteString name) {
+    byte[] key = new byte[Long.BYTES + name.size()];
+    PageBytes.putFixed(key, 0, Long.BYTES, (atMillis - shift) ^ Long.MIN_VALUE);
+    name.copyTo(key, Long.BYTES);
+    return key;
+  }
+}

@@ -1,0 +1,258 @@
+package dev.flotilla.simulation.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.expiry.FieldExpiry;
+import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Clients of hashes whose fields expire. Each field is written once, so one that a reply has shown
+ * to be gone must stay gone. The hashes change over time, and nobody reads the earlier ones again.
+ */
+final class FieldExpiryClients {
+  private static final int MAX_OPEN = 6;
+  private static final int FIELDS_PER_HASH = 60;
+  private static final int MAX_TTL_MILLIS = 400;
+  private static final long NEVER = Long.MAX_VALUE;
+  private static final Pattern COUNTED = Pattern.compile(".*?(\\w+), (\\d+), \\[([^\\]]*)]]");
+
+  private static final class Field {
+    final String name;
+    long deadlineMillis;
+
+    // When a reply first showed that the field was written, and that it was gone.
+    long writtenNanos = NEVER;
+    long goneNanos = NEVER;
+
+    Field(String name, long deadlineMillis) {
+      this.name = name;
+      this.deadlineMillis = deadlineMillis;
+    }
+  }
+
+  /**
+   * @param mayPersist false for a hash that must end with its last field
+   */
+  private record Hash(String key, boolean mayPersist, List<Field> fields) {}
+
+  private final World world;
+  private final SplittableRandom random;
+  private final List<SimulatedPort> ports;
+  private final List<Hash> hashes = new ArrayList<>();
+  private int open;
+
+  FieldExpiryClients(World world, SplittableRandom random, List<SimulatedPort> ports) {
+    this.world = world;
+    this.random = random;
+    this.ports = ports;
+  }
+
+  boolean isIdle() {
+    return open == 0;
+  }
+
+  Stream<String> keys() {
+    return hashes.stream().map(Hash::key);
+  }
+
+  void begin() {
+    ports.forEach(SimulatedPort::reclaimFields);
+    if (open >= MAX_OPEN) {
+      return;
+    }
+    if (hashes.isEmpty() || hashes.getLast().fields.size() >= FIELDS_PER_HASH) {
+      hashes.add(new Hash("expiring:" + hashes.size(), hashes.size() % 2 == 1, new ArrayList<>()));
+      write(hashes.getLast());
+    }
+    Hash hash = hashes.get(Math.max(0, hashes.size() - 1 - random.nextInt(3) / 2));
+    Field field = hash.fields.get(random.nextInt(hash.fields.size()));
+    long began = now();
+    switch (random.nextInt(10)) {
+      case 0, 1 -> write(hashes.getLast());
+      case 2, 3 -> prolong(hash, field);
+      case 4 ->
+          send(
+              _ -> {},
+              random.nextBoolean() ? "PERSIST " + hash.key : "EXPIRE " + hash.key + " 100000000");
+      case 5 ->
+          send(
+              reply -> observe(field, reply.equals("1"), began),
+              "HEXISTS " + hash.key + " " + field.name);
+      case 6 -> send(reply -> observeAll(hash, namesIn(reply), began), "HKEYS " + hash.key);
+      case 7 -> readCopy(hash);
+      default ->
+          send(
+              reply -> observeAll(hash, checkCounts(reply), began),
+              "MULTI",
+              "EXISTS " + hash.key,
+              "HLEN " + hash.key,
+              "HGETALL " + hash.key,
+              "EXEC");
+    }
+  }
+
+  private void write(Hash hash) {
+    long deadline = HostClock.wallMillisAt(now()) + random.nextInt(MAX_TTL_MILLIS);
+    List<Field> added =
+        IntStream.range(0, random.nextInt(1, 12))
+            .mapToObj(i -> new Field(hash.key + "/" + (hash.fields.size() + i), deadline))
+            .toList();
+    hash.fields.addAll(added);
+    String pairs =
+        added.stream().map(field -> " " + field.name + " ~").collect(Collectors.joining());
+    send(
+        _ -> added.forEach(field -> field.writtenNanos = Math.min(field.writtenNanos, now())),
+        "HSETEX " + hash.key + " PXAT " + deadline + " FIELDS " + added.size() + pairs);
+  }
+
+  /**
+   * Races with the field's expiry. If the command succeeds, nobody may have seen the field gone.
+   */
+  private void prolong(Hash hash, Field field) {
+    long deadline =
+        hash.mayPersist ? NEVER : HostClock.wallMillisAt(now()) + random.nextInt(MAX_TTL_MILLIS);
+    String command =
+        hash.mayPersist
+            ? "HPERSIST " + hash.key
+            : "HPEXPIREAT " + hash.key + " " + deadline + " GT";
+    long began = now();
+    send(
+        reply -> {
+          if (reply.equals("[1]")) {
+            field.deadlineMillis = Math.max(field.deadlineMillis, deadline);
+          }
+          observe(field, !reply.equals("[-2]"), began);
+        },
+        command + " FIELDS 1 " + field.name);
+  }
+
+  /** The copy may be in a group whose clock is behind, where no expired field may return either. */
+  private void readCopy(Hash hash) {
+    String copy = "copied:" + random.nextInt(8);
+    long began = now();
+    send(
+        reply -> {
+          List<String> names = checkCounts(reply);
+          int originalFields = Integer.parseInt(reply.split(", ", 3)[1]);
+          if (names.size() > originalFields + 1) {
+            throw new Violation("no expired field returns", "in a copy: " + reply);
+          }
+          hash.fields.stream()
+              .filter(field -> names.contains(field.name))
+              .forEach(field -> observe(field, true, began));
+        },
+        "MULTI",
+        "DEL " + copy,
+        "HLEN " + hash.key,
+        "COPY " + hash.key + " " + copy,
+        "HSETEX " + copy + " PX 1 FIELDS 1 probe ~",
+        "HEXISTS " + copy + " probe",
+        "HLEN " + copy,
+        "HGETALL " + copy,
+        "EXEC");
+  }
+
+  /** Checks the last three replies of a MULTI: whether anything exists, HLEN and HGETALL. */
+  private static List<String> checkCounts(String reply) {
+    Matcher replies = COUNTED.matcher(reply);
+    if (!replies.matches()
+        || namesIn(replies.group(3)).size() != Integer.parseInt(replies.group(2))) {
+      throw new Violation("HLEN agrees with HGETALL", reply);
+    }
+    if (replies.group(1).equals("0") != replies.group(2).equals("0")) {
+      throw new Violation("a key vanishes with its last field", reply);
+    }
+    return namesIn(replies.group(3));
+  }
+
+  private static List<String> namesIn(String reply) {
+    return Stream.of(reply.split("[\\[\\], ~]+")).filter(name -> !name.isEmpty()).toList();
+  }
+
+  private void observeAll(Hash hash, List<String> names, long beganNanos) {
+    hash.fields.forEach(field -> observe(field, names.contains(field.name), beganNanos));
+  }
+
+  private void observe(Field field, boolean isPresent, long beganNanos) {
+    if (isPresent && field.goneNanos < beganNanos) {
+      throw new Violation("no expired field returns", field.name);
+    }
+    if (isPresent) {
+      field.writtenNanos = Math.min(field.writtenNanos, now());
+    } else if (field.writtenNanos < beganNanos) {
+      field.goneNanos = Math.min(field.goneNanos, now());
+    }
+    if (field.goneNanos != NEVER && field.deadlineMillis > latestClockMillis()) {
+      throw new Violation("no field expires before its deadline", field.name);
+    }
+  }
+
+  /** A group's clock also follows its leader's monotonic clock, which may run a little fast. */
+  private long latestClockMillis() {
+    return world.hosts().stream()
+            .mapToLong(host -> host.clock().latestWallMillis())
+            .max()
+            .orElseThrow()
+        + now() / 10_000_000;
+  }
+
+  /** Names the hashes that still store fields with a deadline. All deadlines are near. */
+  Stream<String> unreclaimed(List<StateMachine> leaders) {
+    if (!hashes.isEmpty()) {
+      ports.forEach(SimulatedPort::reclaimFields);
+    }
+    return keys()
+        .filter(key -> leaders.stream().anyMatch(leader -> storesDeadlines(leader, key)))
+        .map(key -> key + " keeps its expired fields");
+  }
+
+  private static boolean storesDeadlines(StateMachine leader, String key) {
+    Get.Builder get =
+        Get.newBuilder()
+            .setKey(RedisKeys.of(0, ByteString.copyFromUtf8(key)))
+            .setMaxValueBytes(FieldExpiry.ROOT_LIMIT_BYTES);
+    Query query = Query.newBuilder().setGet(get).setKnowsTypes(true).build();
+    QueryResult found =
+        Protobufs.parse(QueryResult.parser(), leader.queryOwn(query.toByteArray(), 0));
+    return FieldExpiry.of(found.getType(), found.getValue()) != null;
+  }
+
+  private long now() {
+    return world.timeline().nowNanos();
+  }
+
+  private void send(Consumer<String> onSuccess, String... lines) {
+    open++;
+    ports
+        .get(random.nextInt(ports.size()))
+        .connect()
+        .ask(
+            List.of(lines),
+            reply -> {
+              open--;
+              if (reply.startsWith("-ERR") && !reply.contains("without MULTI")) {
+                throw new Violation(
+                    "commands on fields succeed", List.of(lines) + " gave " + reply);
+              }
+              if (!reply.isEmpty() && !reply.startsWith("-")) {
+                onSuccess.accept(reply);
+              }
+            });
+  }
+}
