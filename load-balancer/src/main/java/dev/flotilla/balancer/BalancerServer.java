@@ -195,6 +195,7 @@ public final class BalancerServer implements AutoCloseable {
                     options.self(),
                     () -> router.layout().level(),
                     links::reachesMajority,
+                    links::isHostSilent,
                     environment,
                     System::currentTimeMillis))
             .orElse(null);

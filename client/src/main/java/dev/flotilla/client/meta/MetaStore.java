@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.MvccService;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.GetLease;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.mvcc.v1.Query;
@@ -69,7 +70,10 @@ public final class MetaStore {
   }
 
   private CompletableFuture<QueryResult> read(RangeRequest range) {
-    Query query = Query.newBuilder().setRange(range).build();
+    return read(Query.newBuilder().setRange(range).build());
+  }
+
+  private CompletableFuture<QueryResult> read(Query query) {
     return service
         .execute(
             new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, true),
@@ -147,6 +151,17 @@ public final class MetaStore {
   public CompletableFuture<Long> renewLease(long id) {
     return execute(Command.newBuilder().setRenewLeases(RenewLeases.newBuilder().addIds(id)))
         .thenApply(CommandResult::getRevision);
+  }
+
+  /** The whole seconds that are left of a key's lease; 0 if the key is absent or has none. */
+  public CompletableFuture<Long> remainingLeaseSeconds(String key) {
+    return read(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build())
+        .thenCompose(found -> {
+          GetLease.Builder lease = GetLease.newBuilder();
+          found.getRange().getResponse().getKvsList().forEach(kv -> lease.setId(kv.getLease()));
+          return read(Query.newBuilder().setLease(lease).build());
+        })
+        .thenApply(result -> result.getLease().getRemainingSeconds());
   }
 
   private CompletableFuture<CommandResult> execute(Command.Builder command) {

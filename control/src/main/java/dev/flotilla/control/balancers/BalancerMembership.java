@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,6 +66,7 @@ public final class BalancerMembership implements AutoCloseable {
   private final BalancerRecord self;
   private final IntSupplier level;
   private final BooleanSupplier reachesMajority;
+  private final Predicate<String> isHostSilent;
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
   private final Executor serial;
@@ -91,18 +93,21 @@ public final class BalancerMembership implements AutoCloseable {
   /**
    * @param level gives the cluster's level; nothing is written below level 7
    * @param reachesMajority tells whether a majority of some group answers this balancer
+   * @param isHostSilent tells whether the nodes on the host of an address have stopped answering
    */
   public BalancerMembership(
       MetaStore meta,
       BalancerRecord self,
       IntSupplier level,
       BooleanSupplier reachesMajority,
+      Predicate<String> isHostSilent,
       RouterEnvironment environment,
       LongSupplier wallMillis) {
     this.meta = meta;
     this.self = self;
     this.level = level;
     this.reachesMajority = reachesMajority;
+    this.isHostSilent = isHostSilent;
     this.environment = environment;
     this.wallMillis = wallMillis;
     this.serial = work -> environment.timer().after(0, work);
@@ -208,7 +213,28 @@ public final class BalancerMembership implements AutoCloseable {
    */
   private CompletableFuture<Void> renewed(long revision) {
     renewedNanos = now();
+    // Only after a write is it certain that a new leader has restarted the leases' time.
+    for (BalancerRecord other : roster().alive()) {
+      if (!other.getName().equals(self.getName())
+          && !roster().mastersOf(other).isEmpty()
+          && isHostSilent.test(other.getHttp())) {
+        var _ = task.start(() -> evictIfOverdue(other));
+      }
+    }
     return revision > roster().revision() ? refresh() : CompletableFuture.allOf();
+  }
+
+  /**
+   * Ends the registration of a master on a silent host once it has missed two renewals. If the host
+   * also led {@code meta}, clients would otherwise wait for an election and then for a whole lease.
+   */
+  private CompletableFuture<Void> evictIfOverdue(BalancerRecord master) {
+    MetaTransaction eviction = changes().deregister(master);
+    return meta.remainingLeaseSeconds(BalancerRoster.LEASES + master.getName())
+        .thenCompose(seconds ->
+            seconds < SENTINEL_LEASE_SECONDS / 2
+                ? meta.commit(eviction).thenCompose(_ -> refresh())
+                : CompletableFuture.allOf());
   }
 
   private CompletableFuture<Void> refresh() {

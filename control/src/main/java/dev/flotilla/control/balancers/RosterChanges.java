@@ -111,12 +111,18 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         .map(this::forget);
   }
 
+  /** Has the effect of an expiry of the balancer's lease, unless it has registered again. */
+  MetaTransaction deregister(BalancerRecord balancer) {
+    String key = LEASES + balancer.getName();
+    return ifUnchanged(key).delete(key);
+  }
+
   /** Hands over this balancer's master names, and records that it stops on purpose. */
   MetaTransaction leave() {
     if (!isRegistered()) {
       return new MetaTransaction();
     }
-    MetaTransaction change = ifUnchanged(LEASES + self.getName()).delete(LEASES + self.getName());
+    MetaTransaction change = deregister(self);
     List<BalancerRecord> chosen = new ArrayList<>();
     for (String name : roster.mastersOf(self)) {
       successors(name).stream()

@@ -53,6 +53,24 @@ public final class BalancerHeartbeats {
                 > members.size());
   }
 
+  /**
+   * Whether the host of an address has nodes, and none of them has answered lately. Any thread may
+   * ask.
+   */
+  public boolean isHostSilent(String address) {
+    List<Integer> silent = silentNodes;
+    if (silent.isEmpty()) {
+      return false;
+    }
+    Map<Integer, String> nodes = targets(layout.get());
+    nodes.values().removeIf(other -> !withoutPort(other).equals(withoutPort(address)));
+    return !nodes.isEmpty() && silent.containsAll(nodes.keySet());
+  }
+
+  private static String withoutPort(String address) {
+    return address.substring(0, address.lastIndexOf(':') + 1);
+  }
+
   private void beat() {
     start();
     beats.run(this::send);

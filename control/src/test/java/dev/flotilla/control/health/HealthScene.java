@@ -8,6 +8,7 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +37,7 @@ final class HealthScene {
 
   final FakeCluster cluster;
   final Map<Integer, HealthReporter> reporters = new TreeMap<>();
+  final List<BalancerHeartbeats> balancers = new ArrayList<>();
   final Map<Integer, FixedCounters> counters = new TreeMap<>();
 
   /** By process: the first moment from a given one at which it runs. */
@@ -99,7 +101,9 @@ final class HealthScene {
             true);
     for (int id : List.of(BALANCER, OTHER_BALANCER)) {
       RouterEnvironment environment = environment(id, () -> true);
-      new BalancerHeartbeats(() -> layout, calls(id), environment, HealthSettings.DEFAULT).start();
+      balancers.add(
+          new BalancerHeartbeats(() -> layout, calls(id), environment, HealthSettings.DEFAULT));
+      balancers.getLast().start();
     }
     cluster.followers.add(state -> monitor.update(state));
     driveFrom(1);

@@ -99,6 +99,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
         TestBalancers.record("b1").build(),
         () -> Levels.NEWEST,
         () -> true,
+        _ -> false,
         environment,
         () -> 0);
   }

@@ -52,6 +52,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
   private final List<Waiting> waiting = new ArrayList<>();
   private final List<MvccRequest> requests = new ArrayList<>();
   private long nowMillis = 1_000_000;
+  private long term = 1;
   private Trouble trouble = Trouble.NONE;
 
   public LocalKeyspace() {
@@ -94,6 +95,11 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
       trouble = now;
     }
     answerAll();
+  }
+
+  /** Begins a new term, which restarts the time of all leases. */
+  public synchronized void elect() {
+    term++;
   }
 
   /** Lets time pass, and leases end. */
@@ -205,7 +211,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
 
   private byte[] applyEntry(byte[] command) {
     CommittedEntry entry =
-        new CommittedEntry(machine.applied().index() + 1, 1, nowMillis, List.of(command));
+        new CommittedEntry(machine.applied().index() + 1, term, nowMillis, List.of(command));
     return machine.apply(List.of(entry)).getFirst().getFirst();
   }
 

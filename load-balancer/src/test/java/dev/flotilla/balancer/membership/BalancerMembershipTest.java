@@ -37,6 +37,39 @@ final class BalancerMembershipTest {
   }
 
   @Test
+  void aMasterOnASilentHostIsReplacedWithoutAWholeLeaseAfterTheElection() {
+    Instance b1 = balancers.start("b1", "m");
+    Instance b2 = balancers.start("b2", "m");
+    b1.cutOff = true;
+    silenceTheLeaderOfMetaOn("b1");
+    balancers.pass(1_600);
+    assertThat(b2.switches).containsExactly("b1>b2");
+
+    b1.cutOff = false;
+    balancers.pass(10_000);
+    assertThat(b2.states()).containsExactly("b1 up", "b2 up");
+    assertThat(b2.switches).containsExactly("b1>b2");
+  }
+
+  @Test
+  void aMasterThatRenewsItsLeaseOutlivesTheNodeOnItsHost() {
+    balancers.start("b1", "m");
+    Instance b2 = balancers.start("b2", "m");
+    var before = b2.membership.statuses();
+    silenceTheLeaderOfMetaOn("b1");
+    balancers.pass(10_000);
+    assertThat(b2.membership.statuses()).isEqualTo(before);
+  }
+
+  private void silenceTheLeaderOfMetaOn(String host) {
+    balancers.silentHosts.add(host);
+    balancers.meta.trouble(LocalKeyspace.Trouble.SILENT);
+    balancers.pass(1_500);
+    balancers.meta.elect();
+    balancers.meta.trouble(LocalKeyspace.Trouble.NONE);
+  }
+
+  @Test
   void aStoppingMasterHandsOverAtOnceToABalancerWithThatName() {
     Instance b1 = balancers.start("b1", "m");
     Instance plain = balancers.start("b2");
@@ -118,6 +151,7 @@ final class BalancerMembershipTest {
     for (int seed = 0; seed < 40; seed++) {
       TestBalancers world = new TestBalancers(seed);
       world.maxDelayMillis = 150;
+      world.silentHosts.add("b" + seed % 8);
       Random random = new Random(seed);
       Map<String, Instance> running = new TreeMap<>();
       for (int step = 0; step < 25; step++) {

@@ -17,8 +17,10 @@ import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.proto.level.Levels;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -34,6 +36,9 @@ public final class TestBalancers {
 
   /** Each request, and each answer, takes a random time below this. */
   int maxDelayMillis = 1;
+
+  /** The hosts whose nodes answer no balancer. */
+  final Set<String> silentHosts = new HashSet<>();
 
   private final List<Instance> instances = new ArrayList<>();
   private final Random random;
@@ -75,6 +80,7 @@ public final class TestBalancers {
               self,
               () -> level,
               () -> !cutOff,
+              address -> silentHosts.contains(address.replace(":8080", "")),
               environment,
               () -> nowMillis);
       membership.onSwitch(
