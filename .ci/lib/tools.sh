@@ -36,6 +36,7 @@ has_tool() {
     has_tool redis-libraries && cmp -s "$CALLER_JARS" "$REDIS_CALLERS/pom.xml" && [[ -x "$REDIS_PY_7/bin/python" ]] &&
       /usr/bin/python3 -c 'import celery' 2>/dev/null
     ;;
+  sentinel-clients) has_tool redis-callers && on_path sidekiq && [[ -x "$CELERY_5_6/bin/celery" ]] ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
   s3) [[ -x "$SEAWEEDFS" ]] ;;
   java-21) [[ -x "$JAVA_21_HOME/bin/javac" ]] ;;
@@ -63,6 +64,7 @@ install_tool() {
   zip) install_packages zip unzip curl ;;
   redis-recipes) install_redis_recipes ;;
   redis-callers) install_redis_callers ;;
+  sentinel-clients) install_sentinel_clients ;;
   kube-apiserver) install_from_conda kubernetes-1.34 'kubernetes-server=1.34' ;;
   s3) install_from_conda seaweedfs 'seaweedfs=4.18' ;;
   java-21) install_from_conda openjdk-21 --no-deps 'openjdk=21' ;; # the oldest Java of the client
@@ -92,6 +94,7 @@ export REDIS_RECIPES=${REDIS_RECIPES:-$CACHE/redis-recipes}
 readonly CALLER_JARS=system-tests/src/test/resources/redis/faults/jars.xml
 export REDIS_CALLERS=${REDIS_CALLERS:-$CACHE/redis-callers}
 export REDIS_PY_7=${REDIS_PY_7:-$CACHE/redis-py-7}
+export CELERY_5_6=${CELERY_5_6:-$CACHE/celery}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CACHE/redis-8/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CACHE/valkey/bin/valkey-server}
@@ -153,6 +156,13 @@ install_redis_callers() {
   rm -rf "${REDIS_CALLERS:?}/lib" &&
     run_job 300 mvn -B -q -f "$CALLER_JARS" dependency:copy-dependencies "-DoutputDirectory=$REDIS_CALLERS/lib" &&
     cp "$CALLER_JARS" "$REDIS_CALLERS/pom.xml"
+}
+
+# The libraries of docs/develop/sentinel-libraries.md.
+install_sentinel_clients() {
+  has_tool redis-callers || install_tool redis-callers || return 1
+  install_packages ruby-sidekiq || return 1
+  [[ -x "$CELERY_5_6/bin/celery" ]] || install_from_conda celery 'celery=5.6' 'redis-py=7.4' 'python=3.13'
 }
 
 # The package redis-server would start a service on the port that `flotilla up` wants. Its program is only a link to

@@ -7,6 +7,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,10 @@ final class LibraryProgram implements AutoCloseable {
 
   boolean isAlive() {
     return process != null && process.isAlive();
+  }
+
+  void signal(String signal) {
+    HostTools.run("kill", "-" + signal, Long.toString(Objects.requireNonNull(process).pid()));
   }
 
   /** The whole lines of all its runs. */

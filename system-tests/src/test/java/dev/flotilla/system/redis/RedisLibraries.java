@@ -27,6 +27,17 @@ final class RedisLibraries {
     return line(Stream.of(python, PROGRAMS.resolve(program)), arguments);
   }
 
+  /** Runs a program with Celery 5.6, which recovers from broken connections better than 5.2. */
+  static String[] newerCelery(String program, Object... arguments) {
+    Path python = installed("CELERY_5_6", "celery", "bin/python");
+    return line(Stream.of(python, PROGRAMS.resolve(program)), arguments);
+  }
+
+  static String[] sidekiq(String program, Object... arguments) {
+    assumeTrue(HostTools.attempt("bash", "-c", "hash sidekiq").exit() == 0, "Sidekiq" + MISSING);
+    return line(Stream.of("sidekiq", "-r", PROGRAMS.resolve(program)), arguments);
+  }
+
   /** With Lettuce, Redisson and Jedis. */
   static String[] java(String program, Object... arguments) {
     return javaWith(installed("REDIS_CALLERS", "redis-callers", "lib") + "/*", program, arguments);
