@@ -17,6 +17,7 @@ import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoadMetrics;
 import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.redis.ClassPreloader;
 import dev.flotilla.balancer.redis.RedisHost;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.balancer.redis.RedisPort;
@@ -263,6 +264,9 @@ public final class BalancerServer implements AutoCloseable {
     BalancerWeb application =
         new BalancerWeb(new WebServices(router, gate, feeds, operator, registry), threads);
     closers.push(application::close);
+    if (options.redis() != null && options.redis().sentinel() != null) {
+      ClassPreloader.preloadCommandPath(); // before /readyz can answer
+    }
     WebServer web =
         WebServer.start(options.http(), application.routes(), application, gate, network, registry);
     closers.push(web::close);
