@@ -14,6 +14,7 @@ class CachedField {
             .cacheConfig(CacheConfig.builder().build())
             .build();
     client.ping();
+    // The pause only paces this sample application. The test waits for its output.
     for (String last = ""; ; Thread.sleep(20)) {
       try {
         String value = Objects.requireNonNullElse(client.hmget("h", "f").getFirst(), "nothing");

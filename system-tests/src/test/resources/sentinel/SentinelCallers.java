@@ -95,7 +95,7 @@ class SentinelCallers {
     Thread.ofPlatform().start(() -> {
       while (true) {
         try {
-          Thread.sleep(500);
+          Thread.sleep(500); // paces the load; the test waits for output, not for time
           step.run();
         } catch (Exception e) {
           System.err.println(System.currentTimeMillis() + " " + library + " " + e);

@@ -54,7 +54,7 @@ final class BatchKey {
   /** The time of the key's group at the first read that has told it; 0 = unknown. */
   long clockMillis;
 
-  /** For a speculative read, an estimate of that time which errs on the late side. */
+  /** An estimate of the group's time for a speculative read. It errs on the late side. */
   long estimatedMillis;
 
   /** Whether a large job has asked for the lock of the key. */

@@ -66,7 +66,7 @@ public final class RdbValueWriter implements AutoCloseable {
     return stream != null && stream.hasDisputedSize();
   }
 
-  /** Whether it is a hash with fields that expire, whose form depends on the dialect. */
+  /** Whether the value is a hash with expiring fields, which Redis and Valkey encode differently. */
   public boolean hasDeadlines() {
     return deadlines != null;
   }

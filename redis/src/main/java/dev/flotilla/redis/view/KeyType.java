@@ -168,7 +168,7 @@ public enum KeyType {
     return trees;
   }
 
-  /** Those that follow the {@link #trees} in a root, unless all are empty. */
+  /** The optional trees, which a root stores after {@link #trees} unless all of them are empty. */
   public List<TreeForm> furtherTrees() {
     return switch (this) {
       case STREAM -> OF_GROUPS;

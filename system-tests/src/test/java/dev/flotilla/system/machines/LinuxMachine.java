@@ -30,7 +30,7 @@ final class LinuxMachine {
     this.isServer = number != MachineNetwork.OPERATOR;
   }
 
-  /** Where the test finds a file that the machine has written, such as {@code /root/notes}. */
+  /** Maps an absolute path inside the machine to its place in the test's directory. */
   Path file(String path) {
     return disk.resolve(path.substring(1));
   }

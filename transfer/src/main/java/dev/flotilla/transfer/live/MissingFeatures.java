@@ -46,7 +46,7 @@ final class MissingFeatures {
   }
 
   /**
-   * Says what becomes of a hash whose fields expire; null if their deadlines can be copied.
+   * Returns why the deadlines of hash fields cannot be copied, or null if they can.
    *
    * @param key any key of the copy, for probes that change nothing
    */

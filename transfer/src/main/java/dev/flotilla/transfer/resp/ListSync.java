@@ -47,8 +47,7 @@ public final class ListSync {
   private int sharedTo;
 
   /**
-   * @param known the {@link #hashes} of an earlier run if the copy is unchanged since; otherwise
-   *     empty
+   * @param known the {@link #hashes} of the target's current elements, or empty if they are unknown
    */
   public ListSync(RespKey original, long[] known, RedisLink target, RespWriter writer) {
     this.original = original;
