@@ -39,6 +39,7 @@ final class BackupPluginBuildTest {
     Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n")
         .toFile()
         .setExecutable(true);
+    Files.createFile(bin.resolve("javac")).toFile().setExecutable(true);
     Files.writeString(bin.resolve("mvn"), MAVEN).toFile().setExecutable(true);
   }
 

@@ -47,6 +47,7 @@ class ObservabilityIT {
     cluster =
         ClusterBuilder.in(temp.resolve("data"))
             .nodes(3, "east", "central", "west")
+            .redisPort()
             .upInThisJvm(1, 3);
     config = cluster.config();
     HttpApi client =
