@@ -336,9 +336,27 @@ final class CutoverTest {
   }
 
   @Test
-  void aDeletionWhoseNotificationIsLostNeedsNoPrune() throws Exception {
+  void withoutPruneAnotherProgramsKeyStaysEvenIfTheSourceOnceHadItsName() throws Exception {
     prepare(true);
     prunes = false;
+    whenReady.add(() -> write(source, "DEL set0"));
+    whenReady.add(
+        new Action() {
+          @Override
+          public void run() throws IOException {
+            if (!target.call("SETNX set0 foreign").equals(":1")) {
+              whenReady.add(this);
+            }
+          }
+        });
+
+    assertThat(copy().isEqual()).as("%s", lines).isFalse();
+    assertThat(target.call("GET set0")).isEqualTo("$7 foreign");
+  }
+
+  @Test
+  void pruningAppliesADeletionWhoseNotificationIsLost() throws Exception {
+    prepare(true);
     whenReady.add(() -> write(source, "CLIENT KILL TYPE pubsub", "DEL set0"));
 
     assertEqual(copy());

@@ -117,13 +117,16 @@ final class RedisFailoverTest {
     return new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
   }
 
-  private int importFrom(String url, Supplier<StopSignals> stop) throws InterruptedException {
-    return CommandLine.populateCommand(new RedisImport(), "--redis", url)
-        .run(new CopyOptions(), port(), run.terminal, false, stop);
+  private int importFrom(String url, String option, Supplier<StopSignals> stop)
+      throws InterruptedException {
+    RedisImport copy = new RedisImport();
+    CopyOptions options = new CopyOptions();
+    new CommandLine(copy).addMixin("options", options).parseArgs("--redis", url, option);
+    return copy.run(options, port(), run.terminal, false, stop);
   }
 
   private FutureTask<Integer> follow(String url) {
-    FutureTask<Integer> copy = new FutureTask<>(() -> importFrom(url, () -> signals));
+    FutureTask<Integer> copy = new FutureTask<>(() -> importFrom(url, "--prune", () -> signals));
     Thread.ofPlatform().daemon().start(copy);
     until(() -> copy.isDone() || run.out().contains("Changes follow"));
     return copy;
@@ -163,7 +166,15 @@ final class RedisFailoverTest {
 
   @Test
   void aComparisonWithAReplacedMasterDoesNotCount() throws Exception {
-    assertFollowed(importFrom(startSentinel(), this::failOverAndStop));
+    assertFollowed(importFrom(startSentinel(), "--prune", this::failOverAndStop));
+  }
+
+  @Test
+  void withoutPruneAKeyThatThePromotedReplicaLacksStaysAndIsADifference() throws Exception {
+    assertThat(importFrom(startSentinel(), "--overwrite", this::failOverAndStop))
+        .as(run::out)
+        .isEqualTo(ExitCode.FAILED);
+    assertThat(here.call("MGET changed deleted")).isEqualTo("*2 $3 new $1 1");
   }
 
   @Test

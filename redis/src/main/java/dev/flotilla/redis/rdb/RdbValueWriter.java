@@ -66,7 +66,9 @@ public final class RdbValueWriter implements AutoCloseable {
     return stream != null && stream.hasDisputedSize();
   }
 
-  /** Whether the value is a hash with expiring fields, which Redis and Valkey encode differently. */
+  /**
+   * Whether the value is a hash with expiring fields, which Redis and Valkey encode differently.
+   */
   public boolean hasDeadlines() {
     return deadlines != null;
   }

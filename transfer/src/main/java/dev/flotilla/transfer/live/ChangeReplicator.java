@@ -47,6 +47,7 @@ final class ChangeReplicator implements AutoCloseable {
   private OptionalLong ownKeys = OptionalLong.empty();
 
   private boolean hasEverLostChanges;
+  private boolean hasSkippedChanges;
   private long streamBytes;
   private long maxBytes;
   private Findings found;
@@ -194,7 +195,14 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   boolean hasSeenAllChanges() {
-    return !hasEverLostChanges && whyUnverifiable().isEmpty();
+    return !hasEverLostChanges && !hasSkippedChanges && whyUnverifiable().isEmpty();
+  }
+
+  /** Discards the pending changes before a full comparison. Deletions may be among them. */
+  void skipChanges() throws InterruptedException {
+    hasSkippedChanges = true;
+    feed.ignoreStatistics();
+    feed.skipToNow();
   }
 
   private void lose(String cause) {

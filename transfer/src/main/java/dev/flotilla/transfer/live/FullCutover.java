@@ -31,8 +31,7 @@ final class FullCutover {
   CutoverOutcome run() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       shard.copy.retrying(() -> {
-        shard.feed().ignoreStatistics();
-        shard.feed().skipToNow();
+        shard.skipChanges();
         return shard;
       });
     }

@@ -6,10 +6,8 @@ import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.resp.RedisReplies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** One pass over all keys of a shard, which copies or compares them. */
 final class KeyspacePass {
@@ -153,26 +151,18 @@ final class KeyspacePass {
       return;
     }
 
-    // An export cannot rule out a flush, because each balancer counts only its own commands.
-    List<ByteString> deletable =
-        prunes
-            ? keys
-            : copy.target.isOurs()
-                ? copy.retrying(() -> copy.copiedNames.deletedAtSource(database, keys))
-                : List.of();
-    Set<ByteString> kept = new LinkedHashSet<>(keys);
     // After a restart, the target may have the only copy of a key.
-    if (!deletable.isEmpty() && copy.hasKeptItsData(inspect()) && found.doubts.isEmpty()) {
+    if (prunes && copy.hasKeptItsData(inspect()) && found.doubts.isEmpty()) {
       // A key that expires a moment later than its original must not count as a sign of a writer.
-      int lasting = copy.lastingInTarget(database, deletable).size();
+      int lasting = copy.lastingInTarget(database, keys).size();
       long deleted =
-          copy.retrying(() -> copy.target.server().in(database).each("DEL", deletable)).stream()
+          copy.retrying(() -> copy.target.server().in(database).each("DEL", keys)).stream()
               .mapToLong(RedisReplies::integer)
               .sum();
       found.deleted += Math.min(lasting, deleted);
-      deletable.forEach(kept::remove);
+      return;
     }
-    copy.lastingInTarget(database, List.copyOf(kept))
+    copy.lastingInTarget(database, keys)
         .forEach(key ->
             found.addExtra(
                 new DatabaseKey(database, key), copy.copiedNames.contains(database, key)));

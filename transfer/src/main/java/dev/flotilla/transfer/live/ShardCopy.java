@@ -93,7 +93,7 @@ public final class ShardCopy implements AutoCloseable {
     this.first = first;
     this.atScanStart = first;
     this.lineage = first;
-    this.copiedNames = new CopiedNames(source.server);
+    this.copiedNames = new CopiedNames();
     this.host = host;
     this.failovers = new FailoverMonitor(target.isOurs() ? source.server : target.server(), host);
   }
