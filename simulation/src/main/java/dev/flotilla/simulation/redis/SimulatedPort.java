@@ -59,6 +59,8 @@ final class SimulatedPort {
   /** How commands of a few records run. */
   enum Jobs {
     ORDINARY,
+    /** The port adds no short timeouts, and has no rate limit. */
+    ORDINARY_WITHOUT_FAULTS,
     LARGE,
     /** The port adds no short timeouts or leases, and has no rate limit. */
     LARGE_WITHOUT_FAULTS
@@ -90,7 +92,7 @@ final class SimulatedPort {
       SplittableRandom random) {
     this.world = world;
     this.process = process;
-    this.hasFaults = jobs != Jobs.LARGE_WITHOUT_FAULTS;
+    this.hasFaults = jobs == Jobs.ORDINARY || jobs == Jobs.LARGE;
     long skewMillis = random.nextInt(-20, 20);
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
@@ -123,7 +125,7 @@ final class SimulatedPort {
             RedisCommands.builder().build(),
             environment,
             () -> maxValueBytes,
-            jobs == Jobs.ORDINARY
+            jobs == Jobs.ORDINARY || jobs == Jobs.ORDINARY_WITHOUT_FAULTS
                 ? LargeJobOptions.forHeap(384 << 20)
                 : new LargeJobOptions(
                     192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),

@@ -42,6 +42,7 @@ public final class SimulatedNetwork {
   private LinkConditions conditions = LinkConditions.CALM;
   private boolean healed;
   private long cutCount;
+  private long connectedMessages;
 
   SimulatedNetwork(
       Timeline timeline, DeterministicRandom random, Marks marks, SiteDistances distances) {
@@ -76,6 +77,11 @@ public final class SimulatedNetwork {
 
   public LinkConditions conditions() {
     return conditions;
+  }
+
+  /** How many messages {@link #sendConnected} has sent. */
+  public long connectedMessages() {
+    return connectedMessages;
   }
 
   /** How often a link has been cut. */
@@ -133,6 +139,7 @@ public final class SimulatedNetwork {
    * @param onReset called after the message arrived, if the connection is reset
    */
   public void sendConnected(int from, int to, int bytes, Runnable delivery, Runnable onReset) {
+    connectedMessages++;
     LinkState link = link(from, to, StreamKind.CLIENT);
     long roll = roll(from, to, StreamKind.CLIENT, link);
     long at =

@@ -1,0 +1,111 @@
+package dev.flotilla.simulation.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.simulation.redis.CountingCluster.Cost;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Bounds what a Redis write costs the whole cluster, so that a new feature cannot raise it
+ * unnoticed. The runs are seeded and measure no time. Each bound is about a tenth above the
+ * measured value: lower it when writes become cheaper.
+ */
+final class WriteCostTest {
+  /**
+   * This seed gives the balancer one event loop. Several would lag at random and blur the counts.
+   */
+  private static final long SEED = 1;
+
+  private static final int PIPELINE_LENGTH = 16;
+  private static final int MIN_OPERATIONS = 64;
+  private static final int MIN_OPERATIONS_PER_CONNECTION = 4;
+  private static final int FIRST_BOUND_COLUMN = 2;
+
+  /** A whole pipeline or MULTI is one operation. Each has its own keys, so that none conflict. */
+  enum Load {
+    SET,
+    PIPELINE,
+    HSET,
+    MULTI;
+
+    /** Commands that leave the number of the pass, from 1, in all keys of the operation. */
+    List<String> writes(int operation, int pass) {
+      String hset = "HSET hash" + operation + " field " + pass;
+      return switch (this) {
+        case SET, PIPELINE -> strings(operation).map(key -> "SET " + key + " " + pass).toList();
+        case HSET -> List.of(hset);
+        case MULTI -> List.of("MULTI", "INCR counter" + operation, hset, "EXEC");
+      };
+    }
+
+    List<String> reads(int operation) {
+      String hget = "HGET hash" + operation + " field";
+      return switch (this) {
+        case SET, PIPELINE -> strings(operation).map(key -> "GET " + key).toList();
+        case HSET -> List.of(hget);
+        case MULTI -> List.of("GET counter" + operation, hget);
+      };
+    }
+
+    private Stream<String> strings(int operation) {
+      return IntStream.range(0, this == PIPELINE ? PIPELINE_LENGTH : 1)
+          .mapToObj(i -> "string" + operation + ":" + i);
+    }
+  }
+
+  /** The bounds are per operation, in the order of {@link Cost}. */
+  @ParameterizedTest(name = "{0}, connections: {1}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          #        |             |     messages    |       log        |     records
+          # load   | connections |   peer | client | fsyncs | entries | written | stored
+          SET      |           1 |    4.9 |    2.2 |    3.3 |    1.10 |    13.2 |   10.1
+          SET      |          64 |   0.55 |   0.32 |  0.189 |   0.124 |     7.7 |    7.4
+          PIPELINE |           1 |   22.7 |   11.2 |   12.5 |     5.3 |     306 |    182
+          PIPELINE |          64 |   1.26 |   0.98 |   0.46 |    0.28 |     279 |    173
+          HSET     |           1 |    5.0 |    3.9 |    3.3 |    1.10 |    13.2 |   10.1
+          HSET     |          64 |   0.56 |    2.4 |  0.198 |   0.129 |    10.8 |   10.5
+          MULTI    |           1 |   10.6 |    7.8 |    7.0 |     2.4 |    42.5 |   23.8
+          MULTI    |          64 |   1.47 |    5.7 |   0.43 |    0.34 |    39.3 |   25.2
+          """)
+  void writesToExistingKeysStayWithinTheirBounds(
+      Load load, int connections, ArgumentsAccessor row) {
+    int operations = Math.max(MIN_OPERATIONS, connections * MIN_OPERATIONS_PER_CONNECTION);
+    CountingCluster cluster = new CountingCluster(SEED, connections);
+    cluster.run(operations, operation -> load.writes(operation, 1));
+
+    Map<Cost, Long> before = cluster.settleAndCount();
+    List<String> replies = cluster.run(operations, operation -> load.writes(operation, 2));
+    Map<Cost, Long> after = cluster.settleAndCount();
+
+    assertThat(replies).noneMatch(reply -> reply.startsWith("-"));
+    assertThat(cluster.run(operations, load::reads)).containsOnly("2");
+    Map<Cost, Double> measured = new EnumMap<>(Cost.class);
+    after.forEach(
+        (cost, count) -> measured.put(cost, (double) (count - before.get(cost)) / operations));
+    measured.forEach((cost, value) ->
+        assertThat(value)
+            .as(
+                "%s of %s, connections: %d; measured %s",
+                cost, load, connections, describe(measured))
+            .isPositive()
+            .isLessThanOrEqualTo(row.getDouble(FIRST_BOUND_COLUMN + cost.ordinal())));
+  }
+
+  private static String describe(Map<Cost, Double> costs) {
+    return costs.entrySet().stream()
+        .map(cost -> String.format(Locale.ROOT, "%s=%.3f", cost.getKey(), cost.getValue()))
+        .collect(Collectors.joining(", "));
+  }
+}
