@@ -174,5 +174,14 @@ public interface KvEngine extends AutoCloseable {
     default long newBytes() {
       return 0;
     }
+
+    /**
+     * Whether the engine lacks this key, and a later write will probably delete it soon.
+     *
+     * @param key the very array that {@link #replay} has passed
+     */
+    default boolean isShortLived(byte[] key) {
+      return false;
+    }
   }
 }

@@ -107,12 +107,14 @@ final class SparseRanges {
   /** Returns where the scan continues; null = it is over. */
   private byte @Nullable [] lookUp(
       Range range, byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
-    for (byte[] key : range.keys.tailSet(from, true)) {
+    // A read may make the source report earlier keys as written, which changes the range.
+    byte[] end = range.end;
+    for (byte[] key : List.copyOf(range.keys.tailSet(from, true))) {
       if (!isBefore(key, to) || !visitor.visit(key, Objects.requireNonNull(source.get(key)))) {
         return null;
       }
     }
-    return range.end;
+    return end;
   }
 
   /** Scans up to the next remembered range. Returns where the scan continues; null = it is over. */

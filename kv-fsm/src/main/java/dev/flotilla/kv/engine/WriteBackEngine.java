@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <p>At most half of the memory holds unwritten records, in two segments. When one is full and the
  * other is still being written, the next write waits.
  *
- * <p>Frequently scanned keys are kept in a tree, all others in a {@link WriteBackCache}.
+ * <p>Frequently scanned keys are kept in a tree, all others in a {@link WriteBackCache}. Records
+ * that come and go between two batches stay in {@link ShortLivedRecords}.
  */
 public final class WriteBackEngine implements KvEngine {
   /** Approximate overhead of an entry in the tree. */
@@ -35,12 +36,15 @@ public final class WriteBackEngine implements KvEngine {
   /** Deletes of this many bytes go to the engine at once: an idle group would keep them forever. */
   private static final int FREED_BYTES_PER_WRITE = 1 << 20;
 
+  /** Short-lived records may be drained into a full segment, so they must fit the cache's slack. */
+  private static final int SHORT_LIVED_DIVISOR = 16;
+
   private final KvEngine engine;
   private final Executor executor;
   private final int scannedPrefix;
   private final WriteBackCache cache;
   private final ReadAhead readAhead;
-  private final BiConsumer<byte[], byte[]> buffer = this::buffer;
+  private final ShortLivedRecords shortLived;
 
   /** Unwritten records that are scanned frequently; deleted keys have the value ABSENT. */
   private NavigableMap<byte[], byte[]> tree = newTree();
@@ -85,13 +89,17 @@ public final class WriteBackEngine implements KvEngine {
     this.scannedPrefix = scannedPrefix;
     this.cache = new WriteBackCache(bytes / 5 * 4);
     this.readAhead = new ReadAhead(engine);
+    this.shortLived = new ShortLivedRecords(bytes / SHORT_LIVED_DIVISOR);
   }
 
   @Override
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
     readSteps.increment();
-    byte[] cached = isScanned(key) ? inTrees(key) : cache.get(key);
+    byte[] cached = shortLived.get(key);
+    if (cached == null) {
+      cached = isScanned(key) ? inTrees(key) : cache.get(key);
+    }
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
     }
@@ -126,6 +134,9 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
     checkOpen();
+    if (shortLived.mayHaveFrom(from)) {
+      shortLived.drain(this::buffer);
+    }
     long markers = skippedMarkers();
     sparse.scan(from, to, visitor);
     readSteps.add(1 + skippedMarkers() - markers);
@@ -191,7 +202,16 @@ public final class WriteBackEngine implements KvEngine {
       awaitBackgroundWrite();
       startBackgroundWrite();
     }
-    writes.replay(buffer);
+    writes.replay((key, value) -> {
+      boolean wasHeld = shortLived.remove(key);
+      boolean isAbsorbed =
+          KvEngine.isAbsent(value)
+              ? wasHeld || writes.isShortLived(key)
+              : writes.isShortLived(key) && shortLived.offer(key, value);
+      if (!isAbsorbed) {
+        buffer(key, value);
+      }
+    });
     newBytes += writes.newBytes();
   }
 
@@ -260,6 +280,7 @@ public final class WriteBackEngine implements KvEngine {
     backgroundWrite = null;
     flushCallback = null;
     cache.clear();
+    shortLived.clear();
     sparse.clear();
     freedBytes = 0;
     newBytes = 0;
@@ -284,6 +305,7 @@ public final class WriteBackEngine implements KvEngine {
    * progress.
    */
   private void startBackgroundWrite() {
+    shortLived.drain(this::buffer);
     DirtySegment segment = cache.freeze();
     frozenTree = tree;
     tree = newTree();
@@ -326,7 +348,7 @@ public final class WriteBackEngine implements KvEngine {
 
   private void writeAll() {
     awaitBackgroundWrite();
-    if (cache.hasUnwritten() || !tree.isEmpty()) {
+    if (cache.hasUnwritten() || !tree.isEmpty() || !shortLived.isEmpty()) {
       startBackgroundWrite();
       awaitBackgroundWrite();
     }

@@ -34,8 +34,10 @@ public final class LockTable {
           .thenComparingLong(lock -> lock.lock().getNumber());
 
   private static final Comparator<Locks> BY_AGE =
-      Comparator.comparingLong(Locks::preparedAtMillis)
-          .thenComparing(Locks::recordKey, Arrays::compareUnsigned);
+      (one, other) ->
+          one.preparedAtMillis != other.preparedAtMillis
+              ? Long.compare(one.preparedAtMillis, other.preparedAtMillis)
+              : compareKeys(one.recordKey, other.recordKey);
 
   /** What is left of one {@link LockRecord} or {@link IntentHeader}. */
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {
@@ -60,7 +62,7 @@ public final class LockTable {
 
   private int lockedKeys;
   private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
-  private final NavigableMap<byte[], Locks> locks = new TreeMap<>(Arrays::compareUnsigned);
+  private final NavigableMap<byte[], Locks> locks = new TreeMap<>(LockTable::compareKeys);
   private final NavigableMap<byte[], DecisionRecord> decisions =
       new TreeMap<>(Arrays::compareUnsigned);
   private final ReplicatedState state;
@@ -103,7 +105,7 @@ public final class LockTable {
 
   void replaceLocks(byte[] recordKey, @Nullable LockRecord before, @Nullable LockRecord after) {
     int slot = KeyCodec.slotOf(recordKey);
-    Attempt attempt = KeyCodec.attemptOf(recordKey);
+
     if (before != null) {
       Locks old = Objects.requireNonNull(locks.remove(recordKey));
       byAge.remove(old);
@@ -114,6 +116,7 @@ public final class LockTable {
     }
     if (after != null) {
       SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.number()).build();
+      Attempt attempt = KeyCodec.attemptOf(recordKey);
       Locks added = new Locks(recordKey, lock, after.preparedAtMillis());
       locks.put(recordKey, added);
       byAge.add(added);
@@ -121,8 +124,10 @@ public final class LockTable {
         add(new KeyLock(entry.key(), attempt, lock, entry.writes(), entry.expiresAtMillis()));
         keyBytes += entry.key().size();
       }
+      lockedSlots.set(slot);
+    } else {
+      markSlot(slot);
     }
-    markSlot(slot);
   }
 
   void replaceHeader(byte[] recordKey, @Nullable IntentHeader after) {
@@ -139,6 +144,15 @@ public final class LockTable {
       byAge.add(header);
     }
     markSlot(slot);
+  }
+
+  /** Orders keys as unsigned bytes. Most differ in their slot, which is cheaper to compare. */
+  private static int compareKeys(byte[] one, byte[] other) {
+    int bySlot =
+        Math.min(one.length, other.length) < KeyCodec.HEAD_BYTES
+            ? 0
+            : KeyCodec.slotOf(one) - KeyCodec.slotOf(other);
+    return bySlot != 0 ? bySlot : Arrays.compareUnsigned(one, other);
   }
 
   private void markSlot(int slot) {

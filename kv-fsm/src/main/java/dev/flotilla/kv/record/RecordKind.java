@@ -278,6 +278,11 @@ public enum RecordKind {
   /** Names the users' keys that the replacement of a record changes; null = it is deleted. */
   void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 
+  /** Whether such a record and its index entry usually last only for one two-phase commit. */
+  final boolean isShortLived() {
+    return this == LOCKS || this == DECISION;
+  }
+
   /** Whether a replica remembers such records, and so must learn when a move replaces one. */
   public boolean isCached() {
     return false;

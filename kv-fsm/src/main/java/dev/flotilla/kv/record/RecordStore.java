@@ -2,6 +2,7 @@ package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -118,19 +119,27 @@ public final class RecordStore {
     // Only an intent's index entry depends on its value.
     if (before == null || after == null || kind == RecordKind.INTENT) {
       reindex(
+          kind,
           before == null ? null : kind.indexKey(key, before),
           after == null ? null : kind.indexKey(key, after));
     }
     kind.track(key, before, after, locks);
     summaries.replace(key, before, after);
     kind.report(key, after, changes);
-    return state.replaceHashed(
-        key, before == null ? null : before.hash(), after == null ? null : after.bytes());
+    RecordHash hash = before == null ? null : before.hash();
+    byte[] bytes = after == null ? null : after.bytes();
+    return kind.isShortLived()
+        ? state.replaceShortLived(key, hash, bytes)
+        : state.replaceHashed(key, hash, bytes);
   }
 
-  private void reindex(byte @Nullable [] before, byte @Nullable [] after) {
+  private void reindex(RecordKind kind, byte @Nullable [] before, byte @Nullable [] after) {
     if (before == null && after != null) {
-      state.staged().putNew(after, EMPTY);
+      if (kind.isShortLived()) {
+        state.staged().putShortLived(after, EMPTY);
+      } else {
+        state.staged().putNew(after, EMPTY);
+      }
     } else if (before != null && after == null) {
       state.staged().delete(before);
     }

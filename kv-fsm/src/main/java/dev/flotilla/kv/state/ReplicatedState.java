@@ -139,6 +139,23 @@ public abstract class ReplicatedState {
     return change;
   }
 
+  /**
+   * Like {@link #replace}, for a record that usually ends before it reaches the disk. Its deletion
+   * does not count as freed space, which would cause needless flushes and compactions.
+   */
+  public final long replaceShortLived(
+      byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
+    long change = StateDigest.replacing(key, before, after);
+    digest += change;
+    if (before == null && after != null) {
+      staged.putShortLived(key, after);
+    } else {
+      staged.put(key, after == null ? KvEngine.ABSENT : after);
+    }
+    replaced(key, after, change);
+    return change;
+  }
+
   /** Called for every {@link #replace}. */
   protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {}
 

@@ -4,10 +4,13 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.MergingIterator;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,10 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private final List<byte[]> changedKeys = new ArrayList<>();
 
   private final List<byte @Nullable []> changedValues = new ArrayList<>();
+
+  /** Null until a short-lived record is staged. Arrays are compared by identity. */
+  private @Nullable Set<byte[]> shortLivedKeys;
+
   private boolean marked;
   private long freedBytes;
   private long newBytes;
@@ -59,6 +66,25 @@ public final class WriteBatch implements KvEngine.KvWrites {
   public void putNew(byte[] key, byte[] value) {
     put(key, value);
     newBytes += key.length + value.length;
+  }
+
+  /**
+   * Creates a record that will probably be deleted soon. The key must be absent. If this batch has
+   * deleted it, the engine may still have it, so the record is an ordinary one.
+   */
+  public void putShortLived(byte[] key, byte[] value) {
+    if (!areaOf(key).containsKey(key)) {
+      if (shortLivedKeys == null) {
+        shortLivedKeys = Collections.newSetFromMap(new IdentityHashMap<>());
+      }
+      shortLivedKeys.add(key);
+    }
+    put(key, value);
+  }
+
+  @Override
+  public boolean isShortLived(byte[] key) {
+    return shortLivedKeys != null && shortLivedKeys.contains(key);
   }
 
   public void delete(byte[] key) {
@@ -137,6 +163,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   void discard() {
     freedBytes = 0;
     newBytes = 0;
+    shortLivedKeys = null;
     marked = false;
     changedKeys.clear();
     changedValues.clear();

@@ -1,0 +1,77 @@
+package dev.flotilla.kv.engine;
+
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds new records that will probably be deleted within milliseconds, such as the locks of a
+ * two-phase commit. No layer below has their keys, so a delete simply removes them here, and
+ * neither the record nor a tombstone is ever written. The owner must {@link #drain} them into the
+ * layers below before it scans or persists those.
+ */
+final class ShortLivedRecords {
+  /** Approximate overhead of an entry, here or in the layer that it is drained into. */
+  private static final int ENTRY_BYTES = 128;
+
+  private static final int NO_PREFIX = -1;
+
+  private final long maxBytes;
+  private final Map<ByteBuffer, byte[]> records = new LinkedHashMap<>();
+  private long bytes;
+  private int maxPrefix = NO_PREFIX;
+
+  ShortLivedRecords(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /** Adds a record whose key is absent in all layers. Returns false if there is no room. */
+  boolean offer(byte[] key, byte[] value) {
+    if (bytes + sizeOf(key, value) > maxBytes) {
+      return false;
+    }
+    records.put(ByteBuffer.wrap(key), value);
+    bytes += sizeOf(key, value);
+    maxPrefix = Math.max(maxPrefix, CacheRecord.prefix(key));
+    return true;
+  }
+
+  byte @Nullable [] get(byte[] key) {
+    return records.isEmpty() ? null : records.get(ByteBuffer.wrap(key));
+  }
+
+  /** Returns whether the key was here. */
+  boolean remove(byte[] key) {
+    byte[] value = records.isEmpty() ? null : records.remove(ByteBuffer.wrap(key));
+    if (value != null) {
+      bytes -= sizeOf(key, value);
+    }
+    return value != null;
+  }
+
+  boolean isEmpty() {
+    return records.isEmpty();
+  }
+
+  /** Returns false only if all records sort before the key. */
+  boolean mayHaveFrom(byte[] key) {
+    return CacheRecord.prefix(key) <= maxPrefix;
+  }
+
+  void drain(BiConsumer<byte[], byte[]> sink) {
+    records.forEach((key, value) -> sink.accept(key.array(), value));
+    clear();
+  }
+
+  void clear() {
+    records.clear();
+    bytes = 0;
+    maxPrefix = NO_PREFIX;
+  }
+
+  private static long sizeOf(byte[] key, byte[] value) {
+    return (long) ENTRY_BYTES + key.length + value.length;
+  }
+}
