@@ -264,6 +264,7 @@ public final class Replica implements Effects {
     } else if (draining) {
       requests.refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node is shutting down");
     } else {
+      wake.noteClientRequest();
       requests.take(call);
     }
   }
@@ -391,7 +392,7 @@ public final class Replica implements Effects {
       case Effect.ApplyUpTo apply -> applyQueue.extend(apply.index());
       case Effect.ProposalAccepted accepted -> {
         if (accepted.proposalId() == wakeProposalId) {
-          wake.proposed(accepted.index());
+          wake.proposed(accepted.index(), context.nowNanos);
         } else if (accepted.proposalId() != changeProposalId) {
           requests.accepted(accepted.proposalId(), accepted.index(), accepted.term());
         }

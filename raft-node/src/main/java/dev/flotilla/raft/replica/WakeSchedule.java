@@ -22,6 +22,12 @@ final class WakeSchedule {
    */
   private static final long REPEAT_NANOS = 1_000_000_000L;
 
+  /**
+   * While clients are busy, each command is followed by a pause as long as the command took, up to
+   * this limit. Background work such as a mass expiry then leaves them half of the group's time.
+   */
+  private static final long MAX_YIELD_NANOS = 50_000_000L;
+
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
   private Optional<Wake> wanted = Optional.empty();
@@ -29,13 +35,17 @@ final class WakeSchedule {
   /** Index of the proposed command; 0 when none is in flight. */
   private long proposedIndex;
 
+  private long proposedNanos;
+  private boolean clientsWaited;
+
   private long notBeforeNanos = Long.MIN_VALUE;
 
   /** Records the state machine's position and its next wake-up. */
   void update(Optional<Wake> wake, long appliedIndex, long nowNanos) {
     if (proposedIndex != 0 && appliedIndex >= proposedIndex) {
       proposedIndex = 0;
-      notBeforeNanos = same(wanted, wake) ? nowNanos + REPEAT_NANOS : Long.MIN_VALUE;
+      long yieldNanos = clientsWaited ? Math.min(nowNanos - proposedNanos, MAX_YIELD_NANOS) : 0;
+      notBeforeNanos = nowNanos + (same(wanted, wake) ? REPEAT_NANOS : yieldNanos);
     }
     wanted = wake;
   }
@@ -55,8 +65,14 @@ final class WakeSchedule {
     return wake.atMillis() <= stampMillis ? Optional.of(wake.command()) : Optional.empty();
   }
 
-  void proposed(long index) {
+  void proposed(long index, long nowNanos) {
     proposedIndex = index;
+    proposedNanos = nowNanos;
+    clientsWaited = false;
+  }
+
+  void noteClientRequest() {
+    clientsWaited = true;
   }
 
   /** The proposal was refused: retry after a pause. */
