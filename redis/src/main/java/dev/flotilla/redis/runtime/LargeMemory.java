@@ -15,6 +15,7 @@ public final class LargeMemory {
 
   private final AtomicLong connectionBytes = new AtomicLong();
   private volatile boolean jobRuns;
+  private volatile Runnable reclaim = () -> {};
 
   public LargeMemory(long maxBytes) {
     this.maxBytes = maxBytes;
@@ -22,7 +23,9 @@ public final class LargeMemory {
   }
 
   public void addConnectionBytes(long bytes) {
-    connectionBytes.addAndGet(bytes);
+    if (connectionBytes.addAndGet(bytes) > slackBytes) {
+      reclaim.run();
+    }
   }
 
   /** Whether a command or MULTI of this size must not be read further for now. */
@@ -41,5 +44,18 @@ public final class LargeMemory {
 
   public void setJobRuns(boolean runs) {
     jobRuns = runs;
+    if (runs) {
+      reclaim.run();
+    }
+  }
+
+  /** The bytes that a cache may use for now, because no large command needs them. */
+  public long lendableBytes() {
+    return jobRuns || connectionBytes.get() > slackBytes ? 0 : maxBytes / 6;
+  }
+
+  /** Sets the action that frees the lent bytes. It runs on any thread. */
+  public void onDemand(Runnable action) {
+    reclaim = action;
   }
 }

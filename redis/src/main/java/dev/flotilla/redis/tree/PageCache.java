@@ -2,6 +2,7 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 import java.util.LinkedHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,12 +37,19 @@ public final class PageCache {
     }
   }
 
-  private final long maxBytes;
+  private final LongSupplier limit;
   private final Shelf innerPages = new Shelf();
   private final Shelf others = new Shelf();
 
   public PageCache(long maxBytes) {
-    this.maxBytes = maxBytes;
+    this(() -> maxBytes);
+  }
+
+  /**
+   * @param limit in bytes; call {@link #trim} when it falls
+   */
+  public PageCache(LongSupplier limit) {
+    this.limit = limit;
   }
 
   /** Whether the bytes are a page with this stamp. */
@@ -70,10 +78,16 @@ public final class PageCache {
    */
   public synchronized void put(ByteString key, long number, ByteString part) {
     remove(key, number);
-    if (weight(key, part) > maxBytes / MAX_SHARE) {
+    if (weight(key, part) > limit.getAsLong() / MAX_SHARE) {
       return;
     }
     (Page.isInner(part) ? innerPages : others).add(new Name(key, number), part);
+    trim();
+  }
+
+  /** Evicts pages until the rest fits the limit. */
+  public synchronized void trim() {
+    long maxBytes = limit.getAsLong();
     while (bytes() > maxBytes) {
       Shelf shelf = innerPages.bytes > maxBytes / 2 ? innerPages : others;
       shelf.remove(shelf.parts.firstEntry().getKey());
