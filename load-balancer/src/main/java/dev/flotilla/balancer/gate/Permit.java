@@ -200,7 +200,16 @@ public final class Permit implements AutoCloseable {
       KvAnswer refused = new TxnAdmission(gate, caller, txn).decide();
       return unless(refused, txn, options, timed -> transact(txn, timed));
     }
-    return unless(decide(request), request, options, timed -> gate.service.execute(request, timed));
+    return unless(decide(request), request, options, timed -> send(request, timed));
+  }
+
+  private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
+    return request instanceof KvRequest.Write write
+            && options.timeoutNanos() == 0
+            && options.identity() == null
+            && options.persistence() instanceof PartTimer timer
+        ? gate.service.executeCombined(write, timer)
+        : gate.service.execute(request, options);
   }
 
   /** Another try of a write that {@link #execute} has recorded. */

@@ -11,7 +11,6 @@ import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
-import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -32,6 +31,7 @@ final class CommitPlan {
   private final ReadSet reads;
   private final List<Command> ops = new ArrayList<>();
   private boolean writes;
+  private boolean validates;
   private boolean checksAbsence;
   private long bytes;
   private int edits;
@@ -58,6 +58,7 @@ final class CommitPlan {
       }
       op = notes.isEmpty() ? op : withNote(op, notes.get(key));
       writes |= !op.hasCheck();
+      validates |= key.checked;
       checksAbsence |= key.checked && key.changeRevision == 0;
       bytes += CommandOperation.of(op).bytes(op);
       edits += op.getPut().getEditsCount();
@@ -193,14 +194,19 @@ final class CommitPlan {
     }
   }
 
-  /** Published messages do not count as strings: all batches write them to the same key. */
-  boolean onlyOverwritesStrings() {
-    return ops.stream()
-        .allMatch(op ->
-            op.hasPut()
-                && !op.getPut().hasCondition()
-                && op.getPut().getType() == ValueType.VALUE_TYPE_STRING
-                && RedisKeys.ALL_DATABASES.contains(op.getPut().getKey()));
+  /** Whether the plan writes, but has no page edit, internal key or exemption from a full disk. */
+  boolean writesOnlyWholeUserKeys() {
+    return writes
+        && edits == 0
+        && ops.stream()
+            .allMatch(op ->
+                !op.getMakesRoom()
+                    && RedisKeys.ALL_DATABASES.contains(CommandOperation.of(op).key(op)));
+  }
+
+  /** Whether the commit fails if a key has changed since it was read. */
+  boolean validates() {
+    return validates;
   }
 
   /** The plan as one plain write, if it changes one key that has no parts; otherwise null. */

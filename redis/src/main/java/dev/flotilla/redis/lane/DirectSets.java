@@ -3,6 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -17,6 +18,7 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -29,17 +31,22 @@ import org.jspecify.annotations.Nullable;
  * key, and the SETs of a hot key become one write.
  */
 public final class DirectSets {
-  private record Pending(Invocation command, JobSource source, Consumer<JobResult> onResult) {}
+  private record Pending(
+      Invocation command,
+      JobSource source,
+      Consumer<JobResult> onResult,
+      CompletableFuture<KvAnswer> answer) {}
 
   private final LaneContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
-  private List<Pending> pending = new ArrayList<>();
+  private final GroupCommit<Pending> queue;
 
   public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {
     this.context = context;
     this.lanes = lanes;
     this.link = link;
+    this.queue = context.groupCommit(link.loop(), sets -> new Request(sets).send());
   }
 
   /**
@@ -53,17 +60,9 @@ public final class DirectSets {
         || !context.keysInUse.acquireIfFree(command.keys().getFirst())) {
       return false;
     }
-    if (pending.isEmpty()) {
-      link.loop().afterPendingInput(this::sendPending);
-    }
-    pending.add(new Pending(command, source, onResult));
+    Pending set = new Pending(command, source, onResult, new CompletableFuture<>());
+    queue.add(set, set.answer);
     return true;
-  }
-
-  private void sendPending() {
-    Request request = new Request(pending);
-    pending = new ArrayList<>();
-    request.send();
   }
 
   /** The SETs that are sent together, and their retry policy. */
@@ -103,6 +102,7 @@ public final class DirectSets {
       Pending set = sets.get(index);
       ByteString key = set.command.keys().getFirst();
       unanswered.set(index, null);
+      set.answer.complete(answer);
       context.keysInUse.release(key);
       if (answer instanceof Failed failed) {
         int database = RedisKeys.databaseOf(key);

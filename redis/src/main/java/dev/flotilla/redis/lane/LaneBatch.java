@@ -258,13 +258,20 @@ final class LaneBatch implements Persistence {
    */
   @Override
   public boolean awaitsOutcome() {
-    if (!anyJob(Job::awaitsOutcome)
-        || deadline.ageNanos(context.nanoTime()) >= MAX_IN_DOUBT_NANOS) {
-      return false;
+    boolean waits = wantsOutcome();
+    if (waits) {
+      noteInDoubt();
     }
+    return waits;
+  }
+
+  boolean wantsOutcome() {
+    return anyJob(Job::awaitsOutcome) && deadline.ageNanos(context.nanoTime()) < MAX_IN_DOUBT_NANOS;
+  }
+
+  void noteInDoubt() {
     deadline.noteFailure();
     awaitedGroup = IN_DOUBT;
-    return true;
   }
 
   /** Whether the commit has outlasted its timeout without an outcome. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.expiry.FieldExpiry;
 import dev.flotilla.proto.level.Levels;
@@ -15,6 +16,7 @@ import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.IoLoop;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.LargeMemory;
 import dev.flotilla.redis.tree.PageCache;
@@ -22,12 +24,15 @@ import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.Slots;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
 
 /** The services and caches that the lanes of one balancer share. */
 public final class LaneContext {
+  /** The page cache's own memory. It borrows more while no large command needs that. */
   private static final long CACHE_BYTES = 32 << 20;
 
   final KvService router;
@@ -46,7 +51,7 @@ public final class LaneContext {
   /** Hears, on any thread, of a key and the milliseconds until it has fields to remove. */
   final ObjLongConsumer<ByteString> deadlines;
 
-  final PageCache cache = new PageCache(CACHE_BYTES);
+  final PageCache cache;
   final RollCalls records;
   final SpeculativeReads speculation;
   final KeysInUse keysInUse = new KeysInUse();
@@ -70,6 +75,8 @@ public final class LaneContext {
     this.table = table;
     this.largeJobs = largeJobs;
     this.largeMemory = new LargeMemory(largeJobs.memoryBytes());
+    this.cache = new PageCache(() -> CACHE_BYTES + largeMemory.lendableBytes());
+    largeMemory.onDemand(cache::trim);
     this.maxValueBytes = maxValueBytes;
     this.environment = environment;
     this.events = events;
@@ -113,6 +120,15 @@ public final class LaneContext {
     if (fields != null && fields.dueAt() != 0) {
       deadlines.accept(key.name, key.roughMillis() == 0 ? 0 : fields.dueAt() - key.roughMillis());
     }
+  }
+
+  /** Returns a queue that sends its writes on the given loop. */
+  <T> GroupCommit<T> groupCommit(IoLoop loop, Consumer<List<T>> send) {
+    return new GroupCommit<>(
+        environment.router(),
+        router::distanceNanos,
+        flush -> loop.execute(() -> loop.afterPendingInput(flush)),
+        send);
   }
 
   int groupOf(ByteString key) {

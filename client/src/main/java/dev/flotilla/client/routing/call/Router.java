@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.NodeConnections;
+import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.leader.Distance;
@@ -54,6 +55,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   private final Distance distance;
   private final long defaultTimeoutNanos;
   private final TxnService transactions;
+  private final CombinedWrites combined;
   private volatile Runnable onUnreachable = () -> {};
   private volatile String explanation = "";
   private volatile LevelSource levels = LevelSource.NONE;
@@ -85,6 +87,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::unreachable));
     this.distance = new Distance(table::members, nodes);
+    this.combined = new CombinedWrites(this, environment);
     this.transactions =
         coordinator.apply(
             new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
@@ -203,6 +206,13 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return combinesWrites(call)
         ? new BatchCall(this, withTimeout(call)).start(requests)
         : KvService.super.executeAll(requests, call);
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PartTimer parts) {
+    return write.combinable() && combinesWrites(CallOptions.DEFAULT)
+        ? combined.add(write, parts)
+        : KvService.super.executeCombined(write, parts);
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,14 @@ public interface KvService {
       answers.add(execute(request, options.numbered(answers.size())));
     }
     return answers;
+  }
+
+  /**
+   * Executes a write with the default timeout and no identity of the caller. Under load it may wait
+   * briefly, and share a command with the writes of other callers.
+   */
+  default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PartTimer timer) {
+    return execute(write, new CallOptions(0, null, timer));
   }
 
   /** Whether {@link #executeAll} may put several writes with these options into one command. */

@@ -1,0 +1,76 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Combines the writes of independent callers into batches, which need one session record and one
+ * request per group instead of one per write. Thread-safe.
+ */
+final class CombinedWrites {
+  private record Pending(
+      KvRequest.Write write, PartTimer timer, CompletableFuture<KvAnswer> answer) {}
+
+  /** Reports a batch's waits and retries to the callers that have no answer yet. */
+  private record SharedTimer(List<Pending> writes) implements Persistence {
+    @Override
+    public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+      unanswered().forEach(timer -> timer.waited(part, group, fromNanos, toNanos));
+    }
+
+    @Override
+    public void beganAgain() {
+      unanswered().forEach(PartTimer::beganAgain);
+    }
+
+    private Stream<PartTimer> unanswered() {
+      return writes.stream().filter(each -> !each.answer.isDone()).map(Pending::timer);
+    }
+  }
+
+  private final Router router;
+  private final GroupCommit<Pending> queue;
+
+  CombinedWrites(Router router, RouterEnvironment environment) {
+    this.router = router;
+    this.queue = new GroupCommit<>(environment, router::distanceNanos, Runnable::run, this::send);
+  }
+
+  CompletableFuture<KvAnswer> add(KvRequest.Write write, PartTimer timer) {
+    CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
+    queue.add(new Pending(write, timer, answer), answer);
+    return answer;
+  }
+
+  private void send(List<Pending> writes) {
+    try {
+      List<CompletableFuture<KvAnswer>> answers =
+          router.executeAll(
+              writes.stream().map(Pending::write).toList(),
+              new CallOptions(0, null, new SharedTimer(writes)));
+      for (int i = 0; i < writes.size(); i++) {
+        var unused = answers.get(i).thenAccept(writes.get(i).answer::complete);
+      }
+    } catch (RuntimeException bug) {
+      // This may be another caller's thread, so throwing would leave these callers without an
+      // answer.
+      KvAnswer failed =
+          new KvAnswer.Failed(
+              0,
+              0,
+              FailureCode.INTERNAL,
+              KvAnswer.OutcomeCode.UNKNOWN,
+              "sending the write failed: " + bug);
+      writes.forEach(each -> each.answer.complete(failed));
+    }
+  }
+}

@@ -1,0 +1,139 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Group commit: collects writes while many others are in flight, so that they share messages, log
+ * entries and fsyncs. As in Nagle's algorithm, answers set the pace, and a light load never waits.
+ * Unlike there, the queue also leaves once it is as long as the number of writes in flight, so at
+ * most half of all writes wait.
+ *
+ * <p>A slow or unavailable group must not hold up the writes to other groups. So a write waits at
+ * most twice as long as the fastest answer of a recent batch took. Thread-safe.
+ *
+ * @param <T> a write
+ */
+public final class GroupCommit<T> {
+  /** With fewer writes in flight, waiting would save too little. */
+  static final int MIN_IN_FLIGHT = 16;
+
+  static final int MAX_QUEUED = 256;
+  static final long MIN_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** Writes that are sent together. */
+  private final class Batch {
+    final List<T> writes = new ArrayList<>();
+    RouterEnvironment.@Nullable Cancellable timeout;
+    boolean isScheduled;
+    boolean hasAnswer;
+    long sentNanos;
+    int generation;
+  }
+
+  private final RouterEnvironment environment;
+  private final LongSupplier distanceNanos;
+  private final Executor executor;
+  private final Consumer<List<T>> send;
+
+  // Guarded by this, like the fields of the batches.
+  private Batch queue = new Batch();
+  private long delayNanos = MIN_DELAY_NANOS;
+
+  /** Counts the unanswered writes of the present generation, which each timeout ends. */
+  private int inFlight;
+
+  private int generation;
+
+  /**
+   * @param distanceNanos the round trip to other sites, or 0. Between sites no write waits, because
+   *     writes are then in flight for their latency, and not for a lack of capacity
+   * @param executor runs {@code send}; writes that are added until then join the same call
+   */
+  public GroupCommit(
+      RouterEnvironment environment,
+      LongSupplier distanceNanos,
+      Executor executor,
+      Consumer<List<T>> send) {
+    this.environment = environment;
+    this.distanceNanos = distanceNanos;
+    this.executor = executor;
+    this.send = send;
+  }
+
+  /**
+   * @param answer completes once the write has been sent and answered
+   */
+  public void add(T write, CompletableFuture<?> answer) {
+    flushIf(enqueue(write, answer));
+  }
+
+  // The next three methods return whether to flush, which must happen outside the monitor.
+
+  private synchronized boolean enqueue(T write, CompletableFuture<?> answer) {
+    Batch batch = queue;
+    batch.writes.add(write);
+    var unused = answer.whenComplete((result, failure) -> flushIf(onAnswer(batch)));
+    boolean flushes = scheduleIfDue();
+    if (!batch.isScheduled && batch.timeout == null) {
+      batch.timeout = environment.timer().after(delayNanos, () -> flushIf(onTimeout()));
+    }
+    return flushes;
+  }
+
+  private synchronized boolean onAnswer(Batch batch) {
+    if (!batch.hasAnswer) {
+      batch.hasAnswer = true;
+      long tookNanos = environment.ticker().nanoTime() - batch.sentNanos;
+      delayNanos = Math.clamp(2 * tookNanos, MIN_DELAY_NANOS, MAX_DELAY_NANOS);
+    }
+    if (batch.generation == generation) {
+      inFlight--;
+    }
+    return scheduleIfDue();
+  }
+
+  /** Overdue writes stop counting, or each later write would wait for the timeout too. */
+  private synchronized boolean onTimeout() {
+    generation++;
+    inFlight = 0;
+    return scheduleIfDue();
+  }
+
+  private boolean scheduleIfDue() {
+    if (queue.isScheduled || queue.writes.isEmpty()) {
+      return false;
+    }
+    queue.isScheduled =
+        inFlight < MIN_IN_FLIGHT
+            || queue.writes.size() >= Math.min(inFlight, MAX_QUEUED)
+            || (queue.timeout == null && distanceNanos.getAsLong() > 0);
+    return queue.isScheduled;
+  }
+
+  private void flushIf(boolean isDue) {
+    if (isDue) {
+      executor.execute(() -> send.accept(takeQueue()));
+    }
+  }
+
+  private synchronized List<T> takeQueue() {
+    Batch batch = queue;
+    queue = new Batch();
+    batch.sentNanos = environment.ticker().nanoTime();
+    batch.generation = generation;
+    inFlight += batch.writes.size();
+    if (batch.timeout != null) {
+      batch.timeout.cancel();
+    }
+    return batch.writes;
+  }
+}

@@ -1,0 +1,150 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.operation.CommandOperation;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * The commits of several batches that travel in one request, and that request's retry policy. They
+ * are either independent writes of single keys, or parts of one transaction.
+ */
+final class SharedCommit implements Persistence {
+  static final int MAX_OPS = 256;
+  private static final int MAX_BYTES = 256 << 10;
+
+  /** One batch's commit. */
+  record Member(
+      LaneBatch batch, List<Command> ops, long bytes, CompletableFuture<KvAnswer> answer) {
+    Stream<ByteString> keys() {
+      return ops.stream().map(op -> CommandOperation.of(op).key(op));
+    }
+  }
+
+  private final List<Member> members = new ArrayList<>();
+  private final List<Command> ops = new ArrayList<>();
+  private final Set<ByteString> keys = new HashSet<>();
+  private long bytes;
+
+  /** A transaction of several batches waits for nothing, because each batch can retry alone. */
+  private boolean failsFast;
+
+  /** Sends writes of one key each, which succeed or fail independently. */
+  static void sendWrites(LaneContext context, List<Member> members) {
+    SharedCommit shared = new SharedCommit();
+    shared.members.addAll(members);
+    List<KvRequest.Write> writes =
+        members.stream().map(member -> new KvRequest.Write(member.ops.getFirst())).toList();
+    List<CompletableFuture<KvAnswer>> answers =
+        context.router.executeAll(writes, context.call(shared));
+    for (int i = 0; i < members.size(); i++) {
+      var _ =
+          answers
+              .get(i)
+              .thenApply(SharedCommit::ofWrite)
+              .thenAccept(members.get(i).answer::complete);
+    }
+  }
+
+  private static KvAnswer ofWrite(KvAnswer answer) {
+    return switch (answer) {
+      case KvAnswer.Written written ->
+          new KvAnswer.Committed(written.group(), written.term(), List.of(written.result()));
+      case KvAnswer.ConditionFailed failed ->
+          new KvAnswer.OpFailed(failed.group(), failed.term(), 0, failed);
+      default -> answer;
+    };
+  }
+
+  /**
+   * Whether the transaction has room for a batch. Two batches must not share a key: both writes
+   * would get the same revision, under which the first batch would cache its overwritten value.
+   */
+  boolean accepts(Member member) {
+    return ops.size() + member.ops.size() <= MAX_OPS
+        && bytes + member.bytes <= MAX_BYTES
+        && member.keys().noneMatch(keys::contains);
+  }
+
+  void add(Member member) {
+    members.add(member);
+    ops.addAll(member.ops);
+    member.keys().forEach(keys::add);
+    bytes += member.bytes;
+  }
+
+  void sendTransaction(LaneContext context) {
+    failsFast = members.size() > 1;
+    KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
+    var _ = context.router.execute(request, context.call(this)).thenAccept(this::answerMembers);
+  }
+
+  private void answerMembers(KvAnswer answer) {
+    int from = 0;
+    for (Member member : members) {
+      int to = from + member.ops.size();
+      member.answer.complete(failsFast ? partOf(answer, from, to) : answer);
+      from = to;
+    }
+  }
+
+  /**
+   * One batch's share of the answer. A refusal may be another batch's fault, so it is transient.
+   */
+  private static KvAnswer partOf(KvAnswer shared, int from, int to) {
+    if (shared instanceof KvAnswer.Committed committed) {
+      List<CommandResult> all = committed.results();
+      return new KvAnswer.Committed(
+          shared.group(), shared.term(), all.isEmpty() ? all : all.subList(from, to));
+    }
+    if (shared instanceof KvAnswer.OpFailed failed
+        && failed.cause() instanceof KvAnswer.ConditionFailed
+        && failed.op() >= from
+        && failed.op() < to) {
+      return new KvAnswer.OpFailed(
+          shared.group(), shared.term(), failed.op() - from, failed.cause());
+    }
+    String reason = "the transaction that it shared was refused";
+    return shared.outcome().isUnknown()
+        ? shared
+        : Failed.notApplied(shared.group(), shared.term(), FailureCode.OVERLOADED, reason);
+  }
+
+  @Override
+  public boolean mayRepeat(boolean inDoubt) {
+    long willing = members.stream().filter(member -> member.batch.mayRepeat(inDoubt)).count();
+    return inDoubt ? willing > 0 : !failsFast && willing == members.size();
+  }
+
+  /** If one batch waits for the outcome, all do, because they commit together. */
+  @Override
+  public boolean awaitsOutcome() {
+    boolean waits = members.stream().anyMatch(member -> member.batch.wantsOutcome());
+    if (waits) {
+      members.forEach(member -> member.batch.noteInDoubt());
+    }
+    return waits;
+  }
+
+  @Override
+  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+    members.forEach(member -> member.batch.waited(part, group, fromNanos, toNanos));
+  }
+
+  @Override
+  public void beganAgain() {
+    members.forEach(member -> member.batch.beganAgain());
+  }
+}
