@@ -64,7 +64,9 @@ public record Scenario(
     /** Redis's clients only check that large jobs make progress. The run must have no faults. */
     HOT_KEYS,
     /** More of Redis's clients use hash fields that expire, and the balancers remove those. */
-    FIELD_EXPIRY
+    FIELD_EXPIRY,
+    /** Redis's clients only write to keys of their own, many at the same instant. */
+    REDIS_BURSTS
   }
 
   public Scenario {

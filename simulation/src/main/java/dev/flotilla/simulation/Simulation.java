@@ -125,6 +125,9 @@ public final class Simulation {
       if (scenario.services().contains(Scenario.Service.FIELD_EXPIRY)) {
         elastic.addFieldExpiry();
       }
+      if (scenario.services().contains(Scenario.Service.REDIS_BURSTS)) {
+        elastic.addRedisBursts();
+      }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setFilter(txnFaults);

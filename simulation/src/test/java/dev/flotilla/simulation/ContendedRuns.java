@@ -127,6 +127,17 @@ public final class ContendedRuns {
         .with(Scenario.Service.FIELD_EXPIRY);
   }
 
+  /** Bursts of Redis writes share transactions, while steps come late and a node restarts. */
+  public static Scenario sharedCommits(long seed) {
+    List<Fault> faults =
+        List.of(
+            fault(Kind.TXN_TROUBLE, START, 9_000, 0, 3),
+            // Abandoned locks would otherwise stop their clients for most of the run.
+            fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 40),
+            fault(Kind.KILL, 2_200, 50, 2, 0));
+    return ofRedis(scenario(seed, 4, 100, faults, 2_500)).with(Scenario.Service.REDIS_BURSTS);
+  }
+
   private static WorkloadPlan workload(int keys, int thinkMillis) {
     return new WorkloadPlan(3, 400, keys, thinkMillis, 40, 20, 60, 0, 20, 8);
   }

@@ -58,6 +58,14 @@ class RedisSimulationTest {
   }
 
   @Test
+  void writesThatShareTransactionsTakeEffectOnce() {
+    for (int seed = 1; seed <= 3; seed++) {
+      RunResult result = Simulation.run(ContendedRuns.sharedCommits(seed));
+      assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.REDIS)).isTrue();
+    }
+  }
+
+  @Test
   void theSameSeedGivesTheSameRun() {
     Scenario scenario =
         ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Service.LISTENERS);

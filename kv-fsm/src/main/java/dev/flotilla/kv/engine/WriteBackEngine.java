@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each batch ends with a complete {@link #write}, so the engine is always in the state after
  * some write (H36). Nothing is durable before {@link #flush}.
  *
- * <p>At most half of the memory holds unwritten records, in two segments. When one is full and the
+ * <p>About half of the memory holds unwritten records, in two segments. When one is full and the
  * other is still being written, the next write waits.
  *
  * <p>Frequently scanned keys are kept in a tree, all others in a {@link WriteBackCache}. Records

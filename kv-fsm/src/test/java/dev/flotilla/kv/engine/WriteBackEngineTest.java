@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
@@ -177,5 +180,123 @@ class WriteBackEngineTest extends SimulatedDiskContract {
               })
           .isInstanceOf(EngineException.class);
     }
+  }
+
+  /** One record in the key range of the cache, and one in that of the tree. */
+  private static KvBatch twoShortLivedRecords() {
+    return new KvBatch()
+        .putShortLived(bytes("aa"), bytes("1"))
+        .putShortLived(bytes("zz"), bytes("2"));
+  }
+
+  private static KvBatch deletesOfBoth() {
+    return new KvBatch().delete(bytes("aa")).delete(bytes("zz"));
+  }
+
+  private static List<String> recordsFrom(KvEngine engine, String from) {
+    List<String> found = new ArrayList<>();
+    engine.scan(bytes(from), (key, value) -> found.add(text(key) + "=" + text(value)));
+    return found;
+  }
+
+  @Test
+  void shortLivedRecordsThatAreDeletedInTimeLeaveNothingToWrite() {
+    SimulatedDisk watched = new SimulatedDisk();
+    try (KvEngine engine = writeBack(new InMemoryEngine(watched, "elsewhere"))) {
+      engine.flush();
+      List<String> touched = new ArrayList<>();
+      watched.setFaults((operation, path) -> touched.add(operation + " " + path));
+      for (int i = 0; i < 100; i++) {
+        engine.write(twoShortLivedRecords());
+        assertThat(engine.get(bytes("aa"))).isEqualTo(bytes("1"));
+        engine.write(deletesOfBoth());
+        assertThat(engine.get(bytes("aa"))).isNull();
+      }
+      engine.flush();
+      // Even a tombstone would make the engine below write a new image.
+      assertThat(touched).isEmpty();
+    }
+  }
+
+  @Test
+  void aFlushWritesShortLivedRecordsAndTheirDeletesFollow() {
+    KvEngine below = new InMemoryEngine(new SimulatedDisk(), "elsewhere");
+    try (KvEngine engine = writeBack(below)) {
+      engine.write(twoShortLivedRecords());
+      engine.flush();
+      assertThat(recordsFrom(below, "")).containsExactly("aa=1", "zz=2");
+      engine.write(deletesOfBoth());
+      engine.flush();
+      assertThat(recordsFrom(below, "")).isEmpty();
+    }
+  }
+
+  @Test
+  void scansSeeShortLivedRecordsUntilTheyAreDeleted() {
+    try (KvEngine engine = writeBack(new InMemoryEngine(disk, "elsewhere"))) {
+      engine.write(twoShortLivedRecords());
+      assertThat(recordsFrom(engine, "zz")).containsExactly("zz=2");
+      assertThat(recordsFrom(engine, "")).containsExactly("aa=1", "zz=2");
+      engine.write(deletesOfBoth());
+      assertThat(recordsFrom(engine, "")).isEmpty();
+    }
+  }
+
+  @Test
+  void anOverwrittenShortLivedRecordDoesNotComeBack() {
+    try (KvEngine engine = writeBack(new InMemoryEngine(disk, "elsewhere"))) {
+      engine.write(twoShortLivedRecords());
+      engine.write(new KvBatch().put(bytes("aa"), bytes("3")));
+      assertThat(engine.get(bytes("aa"))).isEqualTo(bytes("3"));
+      assertThat(recordsFrom(engine, "")).containsExactly("aa=3", "zz=2");
+    }
+  }
+
+  @Test
+  void aCheckpointHasShortLivedRecordsAndItsInstallDropsLaterOnes() throws IOException {
+    try (KvEngine engine = writeBack(new InMemoryEngine(disk, "elsewhere"))) {
+      String folder = emptyFolder("checkpoint");
+      engine.write(twoShortLivedRecords());
+      engine.checkpoint(folder);
+      engine.write(deletesOfBoth().putShortLived(bytes("later"), bytes("3")));
+      engine.install(folder);
+      assertThat(recordsFrom(engine, "")).containsExactly("aa=1", "zz=2");
+    }
+  }
+
+  @Test
+  void randomOperationsWithShortLivedRecordsMatchAModel() {
+    Random random = new Random(70);
+    NavigableMap<String, String> model = new TreeMap<>();
+    KvEngine below = new InMemoryEngine(new SimulatedDisk(), "elsewhere");
+    try (KvEngine engine = writeBack(below)) {
+      for (int round = 0; round < 5_000; round++) {
+        String key = (random.nextBoolean() ? "a" : "z") + random.nextInt(6);
+        int choice = random.nextInt(40);
+        if (choice == 0) {
+          engine.flush();
+          assertThat(recordsFrom(below, "")).isEqualTo(recordsOf(model));
+        } else if (choice < 3) {
+          assertThat(recordsFrom(engine, key)).isEqualTo(recordsOf(model.tailMap(key)));
+        } else if (choice < 20) {
+          engine.write(new KvBatch().delete(bytes(key)));
+          model.remove(key);
+        } else {
+          // A value as large as the memory bypasses the cache.
+          String value = round + "x".repeat(choice == 20 ? BYTES : random.nextInt(100));
+          engine.write(
+              model.put(key, value) == null
+                  ? new KvBatch().putShortLived(bytes(key), bytes(value))
+                  : new KvBatch().put(bytes(key), bytes(value)));
+        }
+        byte[] found = engine.get(bytes(key));
+        String actual = found == null ? null : text(found);
+        assertThat(actual).as("%s in round %d", key, round).isEqualTo(model.get(key));
+      }
+    }
+  }
+
+  private static List<String> recordsOf(Map<String, String> model) {
+    return model.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()).toList();
   }
 }

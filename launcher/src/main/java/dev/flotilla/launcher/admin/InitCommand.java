@@ -10,6 +10,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.FlagValues;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.json.Json;
@@ -80,6 +81,7 @@ public final class InitCommand implements Callable<Integer> {
         nodes.requireSameClusterFile();
         ClusterView view = cluster.fetchView();
         requireNoRestore(view);
+        mixedReleases(view).ifPresent(terminal::problem);
         requireNoDataElsewhere(config, view);
         terminal.whenInterrupted(
             "Groups that are founded go on starting. Repeat the command to finish.");
@@ -104,6 +106,22 @@ public final class InitCommand implements Callable<Integer> {
           terminal, Json.object("cluster", config.clusterId(), "changed", isNew), message);
       return ExitCode.DONE;
     }
+  }
+
+  /** Returns a warning if a node could found the cluster at a level that others cannot join. */
+  static Optional<String> mixedReleases(ClusterView view) {
+    List<String> releases =
+        view.nodes().stream()
+            .filter(ClusterView.Node::answers)
+            .map(node -> Levels.release(node.status().getNewestLevel()))
+            .distinct()
+            .sorted()
+            .toList();
+    return releases.size() < 2
+        ? Optional.empty()
+        : Optional.of(
+            "warning: the nodes run the releases %s. The older ones may be unable to join until you upgrade them."
+                .formatted(String.join(" and ", releases)));
   }
 
   /** Bootstrapping would put empty groups beside the restored ones. */

@@ -275,6 +275,21 @@ class InitCommandTest {
         .hasMessage("Nothing was changed: a restore has started on these nodes.");
   }
 
+  @Test
+  void nodesOfDifferentReleasesCauseAWarning() {
+    assertThat(InitCommand.mixedReleases(view(Map.of("a:1", knowing(1, 7), "a:2", knowing(2, 7)))))
+        .isEmpty();
+    assertThat(
+            InitCommand.mixedReleases(view(Map.of("a:1", knowing(1, 7), "a:2", knowing(2, 6))))
+                .orElseThrow())
+        .contains("0.5 and 0.6");
+  }
+
+  private static NodeAnswer knowing(int node, int level) {
+    return new NodeAnswer.Answered(
+        NodeStatus.newBuilder().setNode(node).setNewestLevel(level).build());
+  }
+
   private static ClusterView view(Map<String, NodeAnswer> answers) {
     return ClusterView.of(ClusterView.EMPTY, 0, List.of(), answers);
   }

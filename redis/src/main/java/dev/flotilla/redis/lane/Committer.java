@@ -5,7 +5,6 @@ import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.redis.runtime.IoLoop;
 import dev.flotilla.slot.KeyHash;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -13,10 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
- * Sends the commits of all batches, and chooses their form on the wire. Whatever the form, a batch
- * gets the answer that its own transaction would have had.
+ * Sends the commits of all batches, and chooses their form on the wire.
  *
  * <p>Two kinds of commit are combined with others that arrive at about the same time (group
  * commit): writes of a single key, which need no transaction, and small transactions, such as a
@@ -26,6 +25,12 @@ final class Committer {
 
   private static final long HOT_KEY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final int RECENT_KEYS = 1 << 12;
+
+  /**
+   * One batch's conflict aborts all batches of a transaction. For this long afterwards, only blind
+   * writes share one.
+   */
+  private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
    * What the batches of one transaction have in common, so that a group that is down delays only
@@ -39,12 +44,25 @@ final class Committer {
   private final GroupCommit<SharedCommit.Member> singleKeyWrites;
   private final GroupCommit<SharedCommit.Member> transactions;
 
+  private volatile long suspendedUntilNanos;
+
   Committer(LaneContext context) {
     this.context = context;
-    IoLoop loop = context.environment.loop();
-    this.singleKeyWrites =
-        context.groupCommit(loop, writes -> SharedCommit.sendWrites(context, writes));
-    this.transactions = context.groupCommit(loop, this::sendTransactions);
+    this.suspendedUntilNanos = context.nanoTime();
+    this.singleKeyWrites = queue(writes -> SharedCommit.sendWrites(context, writes));
+    this.transactions = queue(this::sendTransactions);
+  }
+
+  private GroupCommit<SharedCommit.Member> queue(Consumer<List<SharedCommit.Member>> send) {
+    return context.groupCommit(
+        context.environment.loop(),
+        members -> {
+          try {
+            send.accept(members);
+          } catch (RuntimeException bug) {
+            SharedCommit.fail(members, bug);
+          }
+        });
   }
 
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
@@ -76,14 +94,14 @@ final class Committer {
     return isHot || !context.records.isUnclaimed(key);
   }
 
-  /**
-   * A failed validation aborts all batches of a transaction, so after a conflict only blind writes
-   * share one.
-   */
   private boolean maySharePlan(CommitPlan plan) {
     return plan.ops().size() <= SharedCommit.MAX_OPS / 2
         && plan.writesOnlyWholeUserKeys()
-        && !(plan.validates() && context.speculation.hasRecentConflict(context.nanoTime()));
+        && !(plan.validates() && context.nanoTime() - suspendedUntilNanos < 0);
+  }
+
+  private void suspendSharing() {
+    suspendedUntilNanos = context.nanoTime() + SUSPENSION_NANOS;
   }
 
   private static CompletableFuture<KvAnswer> enqueue(
@@ -101,11 +119,11 @@ final class Committer {
       SharingKey alike = new SharingKey(groups, member.batch().anyJob(Job::awaitsOutcome));
       SharedCommit shared = open.get(alike);
       if (shared != null && !shared.accepts(member)) {
-        shared.sendTransaction(context);
+        shared.sendTransaction(context, this::suspendSharing);
         open.remove(alike);
       }
       open.computeIfAbsent(alike, _ -> new SharedCommit()).add(member);
     }
-    open.values().forEach(shared -> shared.sendTransaction(context));
+    open.values().forEach(shared -> shared.sendTransaction(context, this::suspendSharing));
   }
 }

@@ -41,6 +41,9 @@ final class SharedCommit implements Persistence {
   /** A transaction of several batches waits for nothing, because each batch can retry alone. */
   private boolean failsFast;
 
+  /** Once a commit may have taken effect, giving up early would end in an unknown outcome. */
+  private volatile boolean wasInDoubt;
+
   /** Sends writes of one key each, which succeed or fail independently. */
   static void sendWrites(LaneContext context, List<Member> members) {
     SharedCommit shared = new SharedCommit();
@@ -85,10 +88,31 @@ final class SharedCommit implements Persistence {
     bytes += member.bytes;
   }
 
-  void sendTransaction(LaneContext context) {
+  /**
+   * @param onRefusal runs, on any thread, if a transaction of several batches does not commit
+   */
+  void sendTransaction(LaneContext context, Runnable onRefusal) {
     failsFast = members.size() > 1;
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
-    var _ = context.router.execute(request, context.call(this)).thenAccept(this::answerMembers);
+    var _ =
+        context
+            .router
+            .execute(request, context.call(this))
+            .thenAccept(answer -> {
+              if (failsFast && !(answer instanceof KvAnswer.Committed)) {
+                onRefusal.run();
+              }
+              answerMembers(answer);
+            })
+            .exceptionally(bug -> {
+              fail(members, bug);
+              return null;
+            });
+  }
+
+  /** After a bug, each batch must still end, or its connection would wait forever. */
+  static void fail(List<Member> members, Throwable bug) {
+    members.forEach(member -> member.answer.completeExceptionally(bug));
   }
 
   private void answerMembers(KvAnswer answer) {
@@ -125,7 +149,12 @@ final class SharedCommit implements Persistence {
   @Override
   public boolean mayRepeat(boolean inDoubt) {
     long willing = members.stream().filter(member -> member.batch.mayRepeat(inDoubt)).count();
-    return inDoubt ? willing > 0 : !failsFast && willing == members.size();
+    if (inDoubt) {
+      wasInDoubt = true;
+    }
+    return inDoubt || (failsFast && wasInDoubt)
+        ? willing > 0
+        : !failsFast && willing == members.size();
   }
 
   /** If one batch waits for the outcome, all do, because they commit together. */

@@ -36,14 +36,10 @@ final class SpeculativeReads {
 
   /** The time of the key's last conflict, or null if there was no recent one. */
   @Nullable Long lastConflict(ByteString key, long nowNanos) {
-    return hasRecentConflict(nowNanos) ? conflicts.get(key) : null;
-  }
-
-  boolean hasRecentConflict(long nowNanos) {
     while (!conflicts.isEmpty() && nowNanos - conflicts.firstEntry().getValue() >= CONFLICT_NANOS) {
       conflicts.pollFirstEntry();
     }
-    return hasConflicts();
+    return conflicts.isEmpty() ? null : conflicts.get(key);
   }
 
   boolean hasConflicts() {

@@ -1,6 +1,7 @@
 /**
  * Optimistic concurrency control with group commit: runs commands in batches on copies of their
- * keys, and commits each batch as one transaction that validates its read set.
+ * keys, and commits each batch in a transaction that validates its read set. Small batches may
+ * share that transaction ({@code SharedCommit}).
  *
  * <p>A {@code Job} is one command or one MULTI. {@code Lanes} queues jobs that share a key or a
  * connection in one {@code Lane}, so they do not conflict, and a pipeline keeps its order. {@code

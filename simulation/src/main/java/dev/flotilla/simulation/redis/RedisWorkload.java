@@ -45,10 +45,12 @@ public final class RedisWorkload {
   private final LargeJobClients observers;
   private final HotKeyClients hotKeys;
   private final FieldExpiryClients fields;
+  private final BurstClients bursts;
   private SimulatedPort.Jobs jobs = SimulatedPort.Jobs.ORDINARY;
   private Supplier<List<TxnChecker.Decided>> decided = List::of;
   private int connections;
   private boolean readsOrdinarily;
+  private boolean sendsOnlyBursts;
 
   public RedisWorkload(World world, SplittableRandom random) {
     this.world = world;
@@ -67,6 +69,7 @@ public final class RedisWorkload {
             world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
     this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
     this.fields = new FieldExpiryClients(world, world.randomStream(26_107, 0), ports);
+    this.bursts = new BurstClients(world, world.randomStream(26_108, 0), ports);
   }
 
   /** Has all reads go to the leaders. Call it before the first. */
@@ -123,6 +126,17 @@ public final class RedisWorkload {
     fields.begin();
   }
 
+  /** Stops the ordinary clients, whose conflicts would keep batches from sharing transactions. */
+  public void sendOnlyBursts() {
+    sendsOnlyBursts = true;
+  }
+
+  /** Has the {@link BurstClients} write. */
+  public void sendBurst() {
+    followRestarts();
+    bursts.begin();
+  }
+
   /** What subscribers and tracking clients are still to be told, and balancers to remove. */
   public List<String> unheard() {
     return Stream.concat(listeners.unheard().stream(), fields.unreclaimed(leaders())).toList();
@@ -131,7 +145,9 @@ public final class RedisWorkload {
   /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
   public void begin() {
     followRestarts();
-    if (connections == MAX_CONNECTIONS || jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) {
+    if (connections == MAX_CONNECTIONS
+        || sendsOnlyBursts
+        || jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) {
       return;
     }
     SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connect();
@@ -283,6 +299,7 @@ public final class RedisWorkload {
         && observers.isIdle()
         && hotKeys.isIdle()
         && fields.isIdle()
+        && bursts.isIdle()
         && ports.stream().allMatch(SimulatedPort::isIdle);
   }
 

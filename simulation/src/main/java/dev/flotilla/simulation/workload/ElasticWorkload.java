@@ -131,6 +131,13 @@ public final class ElasticWorkload extends Workload {
         world.randomStream(25_003, 0));
   }
 
+  /** Call it after {@link #addRedis}. */
+  public void addRedisBursts() {
+    RedisWorkload added = Objects.requireNonNull(redis);
+    added.sendOnlyBursts();
+    repeat(added::sendBurst, OBSERVER, world.randomStream(25_004, 0));
+  }
+
   private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
     clients.add(
         new SequentialClient(world, plan, random) {

@@ -112,6 +112,9 @@ final class DeterminismTest {
         "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",
         "is asked which objects are counted, and never walked");
     HARMLESS.put(
+        "dev/flotilla/kv/state/WriteBatch refers to java/util/IdentityHashMap",
+        "is asked which keys are short-lived, and never walked");
+    HARMLESS.put(
         "dev/flotilla/backup/format/ObjectStore refers to java/nio/file/AccessDeniedException",
         "only words an error");
     HARMLESS.put(

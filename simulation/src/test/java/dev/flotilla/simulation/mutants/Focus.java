@@ -279,6 +279,9 @@ enum Focus {
   /** Cuts meet Redis's commits. */
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
+  /** Many Redis clients with disjoint keys share transactions, and a node restarts. */
+  SHARED_COMMITS(new Script(ContendedRuns::sharedCommits)),
+
   /** Hash fields expire by clocks that differ. */
   EXPIRING_FIELDS(new Script(seed -> ContendedRuns.ofExpiringFields(ContendedRuns.busy(seed)))),
   /** Large transactions compete with ordinary ones. */

@@ -29,7 +29,8 @@ final class Mutants {
             KeyCountMutants.all(),
             CacheMutants.all(),
             SiteMutants.all(),
-            IntentMutants.all())
+            IntentMutants.all(),
+            GroupCommitMutants.all())
         .flatMap(List::stream)
         .toList();
   }

@@ -40,10 +40,10 @@ final class BatchCall {
   private final CallOptions options;
   private final long startNanos;
 
-  BatchCall(Router router, CallOptions options) {
+  BatchCall(Router router, CallOptions options, long startNanos) {
     this.router = router;
     this.options = options;
-    this.startNanos = router.now();
+    this.startNanos = startNanos;
   }
 
   List<CompletableFuture<KvAnswer>> start(List<? extends KvRequest> requests) {
@@ -76,7 +76,7 @@ final class BatchCall {
     return options.after(router.now() - startNanos);
   }
 
-  private static int sizeOf(KvRequest.Write write) {
+  static int sizeOf(KvRequest.Write write) {
     return write.operation().bytes(write.message());
   }
 

@@ -4,12 +4,14 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.client.routing.Persistence;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
@@ -18,7 +20,10 @@ import java.util.stream.Stream;
  */
 final class CombinedWrites {
   private record Pending(
-      KvRequest.Write write, PartTimer timer, CompletableFuture<KvAnswer> answer) {}
+      KvRequest.Write write,
+      PartTimer timer,
+      long startNanos,
+      CompletableFuture<KvAnswer> answer) {}
 
   /** Reports a batch's waits and retries to the callers that have no answer yet. */
   private record SharedTimer(List<Pending> writes) implements Persistence {
@@ -39,24 +44,44 @@ final class CombinedWrites {
 
   private final Router router;
   private final GroupCommit<Pending> queue;
+  private final long timeoutNanos;
+  private final AtomicInteger unanswered = new AtomicInteger();
 
-  CombinedWrites(Router router, RouterEnvironment environment) {
+  /**
+   * A batch counts once against its group's limit of requests. Further writes go alone, so that
+   * this limit still keeps a group without a leader from filling the balancer.
+   */
+  private final int maxUnanswered;
+
+  CombinedWrites(Router router, RouterEnvironment environment, RouterOptions options) {
+    this.timeoutNanos = options.defaultTimeout().toNanos();
+    this.maxUnanswered = options.maxInFlightPerGroup() / 4;
     this.router = router;
     this.queue = new GroupCommit<>(environment, router::distanceNanos, Runnable::run, this::send);
   }
 
+  boolean accepts(KvRequest.Write write) {
+    return write.combinable()
+        && BatchCall.sizeOf(write) <= BatchCall.MAX_BYTES
+        && unanswered.get() < maxUnanswered;
+  }
+
   CompletableFuture<KvAnswer> add(KvRequest.Write write, PartTimer timer) {
     CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
-    queue.add(new Pending(write, timer, answer), answer);
+    unanswered.incrementAndGet();
+    var unused = answer.whenComplete((result, failure) -> unanswered.decrementAndGet());
+    queue.add(new Pending(write, timer, router.now(), answer), answer);
     return answer;
   }
 
   private void send(List<Pending> writes) {
     try {
       List<CompletableFuture<KvAnswer>> answers =
-          router.executeAll(
-              writes.stream().map(Pending::write).toList(),
-              new CallOptions(0, null, new SharedTimer(writes)));
+          new BatchCall(
+                  router,
+                  new CallOptions(timeoutNanos, null, new SharedTimer(writes)),
+                  writes.getFirst().startNanos)
+              .start(writes.stream().map(Pending::write).toList());
       for (int i = 0; i < writes.size(); i++) {
         var unused = answers.get(i).thenAccept(writes.get(i).answer::complete);
       }

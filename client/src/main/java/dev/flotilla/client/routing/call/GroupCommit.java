@@ -4,7 +4,6 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -41,7 +40,7 @@ public final class GroupCommit<T> {
 
   private final RouterEnvironment environment;
   private final LongSupplier distanceNanos;
-  private final Executor executor;
+  private final Consumer<Runnable> executor;
   private final Consumer<List<T>> send;
 
   // Guarded by this, like the fields of the batches.
@@ -61,7 +60,7 @@ public final class GroupCommit<T> {
   public GroupCommit(
       RouterEnvironment environment,
       LongSupplier distanceNanos,
-      Executor executor,
+      Consumer<Runnable> executor,
       Consumer<List<T>> send) {
     this.environment = environment;
     this.distanceNanos = distanceNanos;
@@ -121,7 +120,7 @@ public final class GroupCommit<T> {
 
   private void flushIf(boolean isDue) {
     if (isDue) {
-      executor.execute(() -> send.accept(takeQueue()));
+      executor.accept(() -> send.accept(takeQueue()));
     }
   }
 

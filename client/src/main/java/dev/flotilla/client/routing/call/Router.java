@@ -87,7 +87,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
                 new GroupRoute(
                     group, members, leaders, nodes, environment, options, this::unreachable));
     this.distance = new Distance(table::members, nodes);
-    this.combined = new CombinedWrites(this, environment);
+    this.combined = new CombinedWrites(this, environment, options);
     this.transactions =
         coordinator.apply(
             new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
@@ -204,13 +204,13 @@ public final class Router implements KvService, MvccService, LiveLayout {
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions call) {
     return combinesWrites(call)
-        ? new BatchCall(this, withTimeout(call)).start(requests)
+        ? new BatchCall(this, withTimeout(call), now()).start(requests)
         : KvService.super.executeAll(requests, call);
   }
 
   @Override
   public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PartTimer parts) {
-    return write.combinable() && combinesWrites(CallOptions.DEFAULT)
+    return combined.accepts(write) && combinesWrites(CallOptions.DEFAULT)
         ? combined.add(write, parts)
         : KvService.super.executeCombined(write, parts);
   }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.PartTimer;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.call.FakeNodes.Asked;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -186,5 +188,25 @@ class BatchCallTest extends RouterScene {
     nodes.script(1, answer(Status.STATUS_OK, Status.STATUS_OK));
 
     assertThat(answers(writes(2))).extracting(KvAnswer::outcome).containsOnly(OutcomeCode.UNKNOWN);
+  }
+
+  @Test
+  void independentCallersShareABatchUnderLoadAndEachHasItsAnswer() {
+    int alone = GroupCommit.MIN_IN_FLIGHT;
+    List<CompletableFuture<KvAnswer>> answers =
+        writes(alone + 4).stream().map(this::executeCombined).toList();
+    assertThat(sizes()).hasSize(alone).containsOnly(0);
+
+    time.pass(Duration.ofSeconds(1));
+
+    assertThat(sizes()).hasSize(alone + 1).endsWith(4);
+    assertThat(answers)
+        .extracting(answer -> (int) ((KvAnswer.Written) answer.resultNow()).revision())
+        .isEqualTo(IntStream.rangeClosed(1, alone + 4).boxed().toList());
+  }
+
+  private CompletableFuture<KvAnswer> executeCombined(KvRequest write) {
+    PartTimer timer = new PartTimer(TimePart.QUEUED, time.nanoTime());
+    return router.executeCombined((KvRequest.Write) write, timer);
   }
 }

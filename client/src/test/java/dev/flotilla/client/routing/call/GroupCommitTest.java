@@ -1,0 +1,130 @@
+package dev.flotilla.client.routing.call;
+
+import static dev.flotilla.client.routing.call.GroupCommit.MIN_DELAY_NANOS;
+import static dev.flotilla.client.routing.call.GroupCommit.MIN_IN_FLIGHT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.client.routing.ManualTime;
+import dev.flotilla.client.routing.RouterEnvironment;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** When a write waits for others, and what ends its wait. */
+class GroupCommitTest {
+  private final ManualTime time = new ManualTime();
+  private final List<Integer> batchSizes = new ArrayList<>();
+  private final Deque<CompletableFuture<Boolean>> unanswered = new ArrayDeque<>();
+  private long distanceNanos;
+  private Executor executor = Runnable::run;
+  private final GroupCommit<String> queue =
+      new GroupCommit<>(
+          new RouterEnvironment(time, time, new Random(1)),
+          () -> distanceNanos,
+          task -> executor.execute(task),
+          writes -> batchSizes.add(writes.size()));
+
+  private void add(int count) {
+    for (int i = 0; i < count; i++) {
+      unanswered.add(new CompletableFuture<>());
+      queue.add("write", unanswered.getLast());
+    }
+  }
+
+  private void answerOldest(int count) {
+    for (int i = 0; i < count; i++) {
+      unanswered.remove().complete(true);
+    }
+  }
+
+  /** Sends just enough writes that the next one must wait. */
+  private void saturate() {
+    add(MIN_IN_FLIGHT);
+    batchSizes.clear();
+  }
+
+  @Test
+  void aLightLoadNeverWaits() {
+    for (int round = 1; round <= 3; round++) {
+      add(MIN_IN_FLIGHT);
+      assertThat(batchSizes).hasSize(round * MIN_IN_FLIGHT).containsOnly(1);
+      answerOldest(MIN_IN_FLIGHT);
+    }
+    assertThat(time.pending()).isZero();
+  }
+
+  @Test
+  void theQueueLeavesWhenItIsAsLongAsTheWritesInFlightOrFull() {
+    saturate();
+    add(1_024 - MIN_IN_FLIGHT);
+    assertThat(batchSizes).containsExactly(16, 32, 64, 128, 256, 256, 256);
+    assertThat(time.pending()).as("timeouts that were not cancelled").isZero();
+  }
+
+  @Test
+  void answersReleaseTheQueueOnceFewWritesAreInFlight() {
+    add(2 * MIN_IN_FLIGHT);
+    batchSizes.clear();
+    add(3);
+    answerOldest(MIN_IN_FLIGHT);
+    assertThat(batchSizes).isEmpty();
+    answerOldest(1);
+    assertThat(batchSizes).containsExactly(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1", "10, 20", "1000, 50"})
+  void theTimeoutIsTwiceTheLastLatencyWithinLimits(int latencyMillis, int timeoutMillis) {
+    add(1);
+    time.pass(Duration.ofMillis(latencyMillis));
+    answerOldest(1);
+    saturate();
+
+    add(3);
+    time.pass(Duration.ofMillis(timeoutMillis).minusNanos(1));
+    assertThat(batchSizes).isEmpty();
+    time.pass(Duration.ofNanos(1));
+    assertThat(batchSizes).containsExactly(3);
+  }
+
+  @Test
+  void overdueWritesStopCountingAndSoDoTheirAnswers() {
+    saturate();
+    add(1);
+    time.pass(Duration.ofNanos(MIN_DELAY_NANOS));
+    add(MIN_IN_FLIGHT - 1);
+    assertThat(batchSizes).hasSize(MIN_IN_FLIGHT);
+
+    batchSizes.clear();
+    add(2);
+    answerOldest(MIN_IN_FLIGHT);
+    assertThat(batchSizes).isEmpty();
+    answerOldest(1);
+    assertThat(batchSizes).containsExactly(2);
+  }
+
+  @Test
+  void noWriteWaitsBetweenSites() {
+    distanceNanos = Duration.ofMillis(30).toNanos();
+    saturate();
+    add(3);
+    assertThat(batchSizes).containsExactly(1, 1, 1);
+  }
+
+  @Test
+  void writesJoinABatchUntilTheExecutorSendsIt() {
+    List<Runnable> tasks = new ArrayList<>();
+    executor = tasks::add;
+    add(3);
+    tasks.forEach(Runnable::run);
+    assertThat(batchSizes).containsExactly(3);
+  }
+}

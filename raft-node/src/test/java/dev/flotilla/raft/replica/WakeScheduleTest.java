@@ -1,0 +1,45 @@
+package dev.flotilla.raft.replica;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.raft.fsm.Wake;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A leader's own commands leave time for its clients. */
+class WakeScheduleTest {
+  private final WakeSchedule schedule = new WakeSchedule();
+  private long nowNanos = MILLISECONDS.toNanos(1_000);
+
+  /** Applies the command at this index, after which a different command is due at once. */
+  private void applyAfter(int millis, int index) {
+    nowNanos += MILLISECONDS.toNanos(millis);
+    schedule.update(Optional.of(new Wake(0, new byte[] {(byte) index})), index, nowNanos);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"7, 7", "400, 50"})
+  void whileClientsAreBusyItPausesAsLongAsTheCommandTookUpToALimit(
+      int tookMillis, int pauseMillis) {
+    schedule.proposed(1, nowNanos);
+    schedule.noteClientRequest();
+    applyAfter(tookMillis, 1);
+
+    long endNanos = nowNanos + MILLISECONDS.toNanos(pauseMillis);
+    assertThat(schedule.nextDeadlineNanos(nowNanos, 0)).isEqualTo(endNanos);
+    assertThat(schedule.due(endNanos - 1, 0)).isEmpty();
+    assertThat(schedule.due(endNanos, 0)).isPresent();
+  }
+
+  @Test
+  void itDoesNotPauseIfNoRequestCameDuringTheCommand() {
+    schedule.noteClientRequest();
+    schedule.proposed(1, nowNanos);
+    applyAfter(7, 1);
+
+    assertThat(schedule.due(nowNanos, 0)).isPresent();
+  }
+}

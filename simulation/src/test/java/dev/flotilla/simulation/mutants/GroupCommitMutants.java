@@ -1,0 +1,41 @@
+package dev.flotilla.simulation.mutants;
+
+import java.util.List;
+
+/** Commits that several batches share, and the locks and decisions that stay in memory. */
+final class GroupCommitMutants {
+  private GroupCommitMutants() {}
+
+  static List<Mutant> all() {
+    return List.of(
+        of("short-lived-not-flushed", Focus.SHARED_COMMITS, "a flush omits the locks in memory")
+            .edit(
+                "WriteBackEngine",
+                "shortLived.drain(this::buffer); DirtySegment segment",
+                "DirtySegment segment"),
+        of("short-lived-not-scanned", Focus.MOVING_TRANSACTIONS, "a scan omits the locks in memory")
+            .edit("WriteBackEngine", "shortLived.mayHaveFrom(from)", "false"),
+        of("drained-delete-absorbed", Focus.BUSY_REDIS, "a stored lock is deleted only in memory")
+            .edit(
+                "ShortLivedRecords",
+                "sink.accept(key.array(), value)); clear();",
+                "sink.accept(key.array(), value));"),
+        of("shared-refusal-succeeds", Focus.SHARED_COMMITS, "a refused batch is acknowledged")
+            .edit(
+                "SharedCommit",
+                "Failed.notApplied(shared.group(), shared.term(), FailureCode.OVERLOADED, reason)",
+                "new KvAnswer.Committed(shared.group(), shared.term(), List.of())"),
+        of("shared-unknown-repeated", Focus.SHARED_COMMITS, "batches in doubt count as refused")
+            .edit("SharedCommit", "shared.outcome().isUnknown()", "false"),
+        // Also shows that the runs have enough writes in flight for a group commit to wait.
+        of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")
+            .edit(
+                "GroupCommit",
+                "batch.timeout.cancel();",
+                "batch.timeout.cancel(); batch.writes.removeFirst();"));
+  }
+
+  private static Mutant of(String name, Focus focus, String what) {
+    return Mutant.of(name, "group commit", what).in(focus).within(20);
+  }
+}
