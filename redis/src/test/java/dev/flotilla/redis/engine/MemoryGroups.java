@@ -68,6 +68,8 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     DOWN,
     /** It takes only commands that free space, or lead to it. */
     DISK_FULL,
+    /** It executes commands, and reports at once that their outcome is unknown. */
+    LEADERSHIP_LOST,
     /** It executes commands, but their answers never arrive. */
     ANSWERS_LOST
   }
@@ -317,6 +319,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       if (troubles[group] == Trouble.ANSWERS_LOST) {
         Reply lost = failure(Outcome.OUTCOME_UNKNOWN, ErrorCode.ERROR_CODE_TIMEOUT);
         loop.after(TimeUnit.MILLISECONDS.toNanos(timeoutMillis), () -> onReply.accept(lost));
+      } else if (troubles[group] == Trouble.LEADERSHIP_LOST) {
+        travel(() ->
+            onReply.accept(failure(Outcome.OUTCOME_UNKNOWN, ErrorCode.ERROR_CODE_LEADERSHIP_LOST)));
       } else {
         travel(() -> onReply.accept(reply));
       }

@@ -165,11 +165,11 @@ class SharedCommitTest {
   void aCommitInDoubtIsRepeatedAlthoughItMeetsALock() {
     createCounters();
     Runnable unlock = groups.lockForReading(1, key(2, 1));
-    groups.set(1, Trouble.ANSWERS_LOST);
+    groups.set(1, Trouble.LEADERSHIP_LOST);
     sendMultis();
-    redis.advance(Duration.ofMillis(100));
+    redis.advance(Duration.ofMillis(1));
     groups.set(1, Trouble.NONE);
-    redis.advance(Duration.ofMillis(2_500));
+    redis.advance(Duration.ofMillis(500));
     unlock.run();
 
     assertReplies(1, 11, 21);

@@ -70,14 +70,14 @@ final class WriteCostTest {
           """
           #        |             |     messages    |       log        |     records
           # load   | connections |   peer | client | fsyncs | entries | written | stored
-          SET      |           1 |    4.9 |    2.2 |    3.3 |    1.10 |    13.2 |   10.1
-          SET      |          64 |   0.55 |   0.32 |  0.189 |   0.124 |     7.7 |    7.4
-          PIPELINE |           1 |   22.7 |   11.2 |   12.5 |     5.3 |     306 |    182
-          PIPELINE |          64 |   1.26 |   0.98 |   0.46 |    0.28 |     279 |    173
-          HSET     |           1 |    5.0 |    3.9 |    3.3 |    1.10 |    13.2 |   10.1
-          HSET     |          64 |   0.56 |    2.4 |  0.198 |   0.129 |    10.8 |   10.5
-          MULTI    |           1 |   10.6 |    7.8 |    7.0 |     2.4 |    42.5 |   23.8
-          MULTI    |          64 |   1.47 |    5.7 |   0.43 |    0.34 |    39.3 |   25.2
+          SET      |           1 |   4.88 |    2.2 |    3.3 |     1.1 |    13.2 |   10.1
+          SET      |          64 |  0.309 |  0.129 |  0.129 |  0.0649 |    7.03 |   6.87
+          PIPELINE |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     306 |    109
+          PIPELINE |          64 |   1.13 |  0.764 |  0.464 |   0.245 |     279 |    104
+          HSET     |           1 |   4.95 |   3.92 |    3.3 |     1.1 |    13.2 |   10.1
+          HSET     |          64 |   0.55 |  0.645 |  0.219 |   0.124 |    7.61 |   7.37
+          MULTI    |           1 |   10.7 |   7.77 |   7.01 |    2.42 |    42.5 |   16.1
+          MULTI    |          64 |   1.06 |   1.29 |  0.421 |   0.228 |    26.7 |   13.8
           """)
   void writesToExistingKeysStayWithinTheirBounds(
       Load load, int connections, ArgumentsAccessor row) {
