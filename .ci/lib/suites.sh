@@ -27,6 +27,10 @@ read_suites() {
       if [[ "$word" == -* ]]; then
         options_of[$name]+=" $word"
       elif file=$(grep -m 1 "/$word.java$" <<<"$tests"); then
+        if [[ -n "${files_of[$name]}" && "${files_of[$name]}" != " ${file%%/src/test/*}/src/test/"* ]]; then
+          echo "error: .ci/suites: the classes of $name must be in one module, and $word is in another." >&2
+          exit 1
+        fi
         files_of[$name]+=" $file"
         paths_of[$name]+=" ${file%/*}" # the helpers of a test lie beside it
       else
