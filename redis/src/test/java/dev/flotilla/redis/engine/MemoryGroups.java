@@ -68,7 +68,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     DOWN,
     /** It takes only commands that free space, or lead to it. */
     DISK_FULL,
-    /** It executes commands, and reports at once that their outcome is unknown. */
+    /** The group executes commands, and reports at once that their outcome is unknown. */
     LEADERSHIP_LOST,
     /** It executes commands, but their answers never arrive. */
     ANSWERS_LOST

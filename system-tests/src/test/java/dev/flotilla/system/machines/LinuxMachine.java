@@ -35,6 +35,11 @@ final class LinuxMachine {
     return disk.resolve(path.substring(1));
   }
 
+  /** Returns a file in the home directory of this simulated machine's root user. */
+  Path homeFile(String name) {
+    return disk.resolve("root").resolve(name);
+  }
+
   boolean isOn() {
     return running != null;
   }

@@ -137,7 +137,7 @@ public final class ThreeMachines implements AutoCloseable {
   }
 
   Path operatorFile(String name) {
-    return machine(OPERATOR).file("/root/" + name);
+    return machine(OPERATOR).homeFile(name);
   }
 
   public MachineNetwork network() {
