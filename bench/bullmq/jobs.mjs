@@ -1,6 +1,7 @@
-// Usage: node jobs.mjs PORT [waitaof]
+// Usage: node jobs.mjs PORT[,PORT] [waitaof]
 // Runs empty jobs through one queue on this machine. Each line of input is a turn: the seconds of lead-in and of
-// measurement. The answer is a line with jobs, seconds, the median and the 99th percentile in ms, and failures.
+// measurement. The answer is a line with jobs, seconds, the median and the 99th percentile in ms, failures, and the
+// jobs outside the measured time. The producers and the workers are each divided among the ports.
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Queue, Worker } from 'bullmq';
@@ -10,9 +11,10 @@ const PAIRS = 32; // of a producer and a worker
 const MAX_UNFINISHED = 256;
 const GRACE_SECONDS = 60;
 
-const [port, waitaof] = process.argv.slice(2);
-const options = { connection: { host: '127.0.0.1', port: Number(port) }, prefix: 'bench' };
-const each = (make) => Array.from({ length: PAIRS }, make);
+const [portList, waitaof] = process.argv.slice(2);
+const ports = portList.split(',').map(Number);
+const optionsOf = (pair) => ({ connection: { host: '127.0.0.1', port: ports[pair % ports.length] }, prefix: 'bench' });
+const each = (make) => Array.from({ length: PAIRS }, (_, pair) => make(optionsOf(pair)));
 let waits = 0;
 
 // BullMQ writes only by scripts.
@@ -57,8 +59,8 @@ async function turn(leadIn, seconds) {
     }
   }
 
-  const queues = each(() => new Queue(name, options).on('error', fail));
-  const workers = each(() => new Worker(name, async () => {}, options).on('error', fail).on('completed', complete));
+  const queues = each((options) => new Queue(name, options).on('error', fail));
+  const workers = each((options) => new Worker(name, async () => {}, options).on('error', fail).on('completed', complete));
   await Promise.all([...queues, ...workers].map((client) => client.waitUntilReady()));
   const producers = queues.map(produce);
   // A new connection first sends the whole text of each script.
@@ -79,7 +81,7 @@ async function turn(leadIn, seconds) {
   await Promise.all([...workers, ...queues].map((client) => client.close()));
   if (waitaof && waits - waitsBefore < 2 * completed) throw new Error('some scripts ran without WAITAOF');
   const percentile = (share) => sorted[Math.floor(share * sorted.length)];
-  return [sorted.length, took, percentile(0.5), percentile(0.99), failures];
+  return [sorted.length, took, percentile(0.5), percentile(0.99), failures, completed - sorted.length];
 }
 
 for await (const line of createInterface({ input: process.stdin })) {

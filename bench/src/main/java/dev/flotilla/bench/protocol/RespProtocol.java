@@ -36,12 +36,12 @@ public record RespProtocol(
 
   private static final byte[] SET = word("SET");
   private static final byte[] GET = word("GET");
-  private static final List<byte[]> WAITAOF =
-      List.of(word("WAITAOF"), word("1"), word("1"), word("0"));
+  static final List<byte[]> WAITAOF = List.of(word("WAITAOF"), word("1"), word("1"), word("0"));
   private static final short CRLF = '\r' << 8 | '\n';
   private static final byte[] NONE = {};
   private static final Answer NUMBER = new Answer(":", NONE);
-  private static final Answer POSITIVE_NUMBERS = new Answer("*", NONE);
+  static final Answer NUMBERS = new Answer("numbers, not all positive", NONE);
+  static final Answer POSITIVE_NUMBERS = new Answer("*", NONE);
 
   /**
    * @param line {@code +OK}, {@code -ERR ...}, or only the sign of another type
@@ -94,7 +94,7 @@ public record RespProtocol(
     return operation instanceof LoadOperation.Pipeline all ? all.operations() : List.of(operation);
   }
 
-  private static void command(ByteBuf out, List<byte[]> words) {
+  static void command(ByteBuf out, List<byte[]> words) {
     head(out, '*', words.size());
     for (byte[] word : words) {
       head(out, '$', word.length);
@@ -128,7 +128,7 @@ public record RespProtocol(
     return expect(write instanceof SetWords ? "+OK" : NUMBER.line, answer);
   }
 
-  private static CheckedAnswer expect(String line, Answer answer) {
+  static CheckedAnswer expect(String line, Answer answer) {
     if (answer.line.startsWith("-")) {
       return CheckedAnswer.failed("REDIS_ERROR", Effect.UNKNOWN, answer.line);
     }
@@ -154,6 +154,10 @@ public record RespProtocol(
             case ErrorRedisMessage error -> new Answer("-" + error.content(), NONE);
             case IntegerRedisMessage _ -> NUMBER;
             case ArrayRedisMessage array when arePositive(array.children()) -> POSITIVE_NUMBERS;
+            case ArrayRedisMessage array
+                when !array.children().isEmpty()
+                    && array.children().stream().allMatch(IntegerRedisMessage.class::isInstance) ->
+                NUMBERS;
             default -> new Answer(reply.toString(), NONE);
           });
       if (answers.size() == replies) {

@@ -9,13 +9,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** BullMQ's producers and workers, in a process of Node that stays warm between its turns. */
 record BullJobs(Processes processes, Process node) implements RedisLoad.Generator {
 
-  static BullJobs start(Testbed testbed, int port, boolean waitsForDisks) throws IOException {
+  static BullJobs start(Testbed testbed, List<Integer> ports, boolean waitsForDisks)
+      throws IOException {
     Path script = testbed.environment.root().resolve("bench/bullmq/jobs.mjs");
-    List<String> command = new ArrayList<>(List.of("node", script.toString(), "" + port));
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "node",
+                script.toString(),
+                ports.stream().map(String::valueOf).collect(Collectors.joining(","))));
     if (waitsForDisks) {
       command.add("waitaof");
     }
@@ -38,7 +45,10 @@ record BullJobs(Processes processes, Process node) implements RedisLoad.Generato
     }
     double[] figures =
         Arrays.stream(line.split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
+    double rate = figures[0] / figures[1];
+    // The jobs before and after the measured time count as lead-in, because they also take CPU
+    // time.
     return new Reading(
-        figures[0] / figures[1], figures[1], leadIn, figures[2], figures[3], (long) figures[4]);
+        rate, figures[1], figures[5] / rate, figures[2], figures[3], (long) figures[4]);
   }
 }

@@ -8,6 +8,7 @@ import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.protocol.FormProtocol;
 import dev.flotilla.bench.protocol.Protocol;
 import dev.flotilla.bench.protocol.RespProtocol;
+import dev.flotilla.bench.protocol.RespTransactions;
 import dev.flotilla.bench.testbed.RunLog;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
@@ -72,12 +73,13 @@ final class CommandLoads {
     return loop(port, new RespProtocol(1, false), reads(strings));
   }
 
-  CommandLoop pipelines(int port, boolean writes) throws IOException, InterruptedException {
+  CommandLoop pipelines(int port, boolean writes, boolean waitsForDisks)
+      throws IOException, InterruptedException {
     fillStrings(port);
     Function<SplittableRandom, LoadOperation> single = writes ? writes(strings) : reads(strings);
     return loop(
         port,
-        new RespProtocol(PIPELINE_DEPTH, false),
+        new RespProtocol(PIPELINE_DEPTH, waitsForDisks),
         random -> {
           List<LoadOperation> all = new ArrayList<>(PIPELINE_DEPTH);
           while (all.size() < PIPELINE_DEPTH) {
@@ -87,13 +89,21 @@ final class CommandLoads {
         });
   }
 
-  CommandLoop hset(int port) {
+  CommandLoop hset(int port, boolean waitsForDisks) {
     byte[] name = word("HSET");
     byte[] field = word("field");
     return loop(
         port,
-        new RespProtocol(set -> List.of(name, set.key(), field, set.value()), 1, false),
-        writes(new Dataset("bench-hash-", strings.initialCount(), Scale.VALUE_BYTES)));
+        new RespProtocol(set -> List.of(name, set.key(), field, set.value()), 1, waitsForDisks),
+        writes(hashes()));
+  }
+
+  CommandLoop multi(int port, boolean waitsForDisks) {
+    return loop(port, new RespTransactions(waitsForDisks), writes(hashes()));
+  }
+
+  private Dataset hashes() {
+    return new Dataset("bench-hash-", strings.initialCount(), Scale.VALUE_BYTES);
   }
 
   CommandLoop incr(List<Integer> ports) {
@@ -110,7 +120,7 @@ final class CommandLoads {
   }
 
   /** Gives random elements of one collection a new score or value, so its size stays. */
-  CommandLoop collection(int port, CollectionType type, int size)
+  CommandLoop collection(int port, CollectionType type, int size, boolean waitsForDisks)
       throws IOException, InterruptedException {
     // The tag keeps collections of all sizes in one group.
     String key = "{bench}" + RunLog.label(type) + "-" + size;
@@ -122,7 +132,7 @@ final class CommandLoads {
         type == CollectionType.ZSET
             ? set -> List.of(name, keyBytes, word(score(size)), set.key())
             : set -> List.of(name, keyBytes, set.key(), set.value());
-    return loop(port, new RespProtocol(words, 1, false), writes(elements));
+    return loop(port, new RespProtocol(words, 1, waitsForDisks), writes(elements));
   }
 
   private static String score(int size) {

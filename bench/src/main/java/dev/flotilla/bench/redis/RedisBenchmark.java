@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,7 +68,7 @@ public final class RedisBenchmark extends Benchmark {
       paramLabel = "PART",
       showDefaultValue = CommandLine.Help.Visibility.NEVER,
       description =
-          "These parts only: ${COMPLETION-CANDIDATES}. The last seven do not run by default.")
+          "These parts only: ${COMPLETION-CANDIDATES}. The last eight do not run by default.")
   private List<RedisPart> only = List.of();
 
   @Option(
@@ -89,8 +90,17 @@ public final class RedisBenchmark extends Benchmark {
   @Option(
       names = "--cluster",
       paramLabel = "DIRECTORY",
-      description = "Writes to the running flotilla up with this data directory, and starts none.")
-  private @Nullable Path running;
+      description =
+          "Writes to the running flotilla up with this data directory, and starts none. With --against, give one for each build.")
+  private @Nullable List<Path> running;
+
+  @Option(
+      names = "--interleave",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description =
+          "Compares CPU time precisely: one load at a time warms the caches for this long, and then alternates between the systems, which are not paused. Use many short rounds.")
+  private @Nullable Double interleave;
 
   @Option(names = "--keys", paramLabel = "N", description = "Strings, and hashes.")
   private int keys = Scale.KEYS;
@@ -147,7 +157,9 @@ public final class RedisBenchmark extends Benchmark {
     require(
         running == null || !only.contains(RedisPart.GET_STALE),
         "--cluster: the part get-stale opens a port, and needs a cluster of its own");
-    require(running == null || against == null, "--cluster and --against exclude each other");
+    require(
+        running == null || running.size() == 1 + (against == null ? 0 : against.size()),
+        "--cluster: give one for each build");
     return timing.scale();
   }
 
@@ -183,7 +195,11 @@ public final class RedisBenchmark extends Benchmark {
 
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
-    return run(builds, (testbed, turns) -> new Run(testbed, turns).measure());
+    Iterator<Path> clusters = running == null ? null : running.iterator();
+    return run(
+        builds,
+        (testbed, turns) ->
+            new Run(testbed, turns, clusters == null ? null : clusters.next()).measure());
   }
 
   @Override
@@ -205,13 +221,14 @@ public final class RedisBenchmark extends Benchmark {
     private final int port;
     private final Map<Kind, Deployment> others = new EnumMap<>(Kind.class);
 
-    Run(Testbed testbed, Turns turns) throws IOException, InterruptedException {
+    Run(Testbed testbed, Turns turns, @Nullable Path existing)
+        throws IOException, InterruptedException {
       this.testbed = testbed;
       this.turns = turns;
       this.loads = new RedisTurns(turns, timing, testbed.log);
       this.commands = new CommandLoads("bench-", keys, testbed.log);
       this.manyKeys = new CommandLoads("bench-many-", LARGE_TIMES * keys, testbed.log);
-      if (running == null) {
+      if (existing == null) {
         cluster =
             isChosen(RedisPart.GET_STALE)
                 ? testbed.up(
@@ -221,7 +238,7 @@ public final class RedisBenchmark extends Benchmark {
                 : testbed.up("--groups=3", "--nodes=3");
         data = cluster.data();
       } else {
-        data = running.toAbsolutePath();
+        data = existing.toAbsolutePath();
         cluster = testbed.start(Kind.SERVERS, new RedisServers.Running(data));
       }
       JsonNode file = JsonMapper.shared().readTree(Files.readString(data.resolve("cluster.json")));
@@ -249,7 +266,11 @@ public final class RedisBenchmark extends Benchmark {
         }
       }
       loads.warmUp();
-      loads.measure(this::pids);
+      if (interleave == null) {
+        loads.measure(this::pids);
+      } else {
+        loads.interleave(this::pids, interleave);
+      }
       if (isChosen(RedisPart.BLOCKED)) {
         blocked(RedisRow.BLOCKED);
       }
@@ -266,17 +287,20 @@ public final class RedisBenchmark extends Benchmark {
       switch (part) {
         case SET -> add(RedisRow.SET, commands.set(port, false));
         case HTTP_SET -> add(RedisRow.HTTP_SET, commands.forms(cluster.address(), port, true));
-        case HSET -> add(RedisRow.HSET, commands.hset(port));
-        case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port, true));
+        case HSET -> add(RedisRow.HSET, commands.hset(port, false));
+        case MULTI -> add(RedisRow.MULTI, commands.multi(port, false));
+        case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port, true, false));
         case INCR -> add(RedisRow.INCR, commands.incr(List.of(port)));
         case LPUSH -> add(RedisRow.LPUSH, commands.lpush(List.of(port)));
         case INCR_TWO -> add(RedisRow.INCR_TWO, commands.incr(bothBalancers()));
         case LPUSH_TWO -> add(RedisRow.LPUSH_TWO, commands.lpush(bothBalancers()));
-        case ZADD -> add(RedisRow.ZADD, commands.collection(port, CollectionType.ZSET, members));
+        case ZADD ->
+            add(RedisRow.ZADD, commands.collection(port, CollectionType.ZSET, members, false));
         case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE ->
             prepareReads(part, Subject.FLOTILLA);
         case HTTP_GET -> add(RedisRow.HTTP_GET, commands.forms(cluster.address(), port, false));
-        case BULLMQ -> add(RedisRow.JOBS, BullJobs.start(testbed, port, false));
+        case BULLMQ -> add(RedisRow.JOBS, BullJobs.start(testbed, List.of(port), false));
+        case BULLMQ_TWO -> add(RedisRow.JOBS_TWO, BullJobs.start(testbed, bothBalancers(), false));
         case STREAM -> add(RedisRow.STREAM, StreamQueueLoad.prepare(port, false, 0));
         case STREAM_PENDING ->
             add(RedisRow.STREAM_PENDING, StreamQueueLoad.prepare(port, false, pending));
@@ -294,8 +318,8 @@ public final class RedisBenchmark extends Benchmark {
           add(RedisRow.OLD_QUEUE, queues.pops(QueueAging.OLD));
         }
         case SIZES -> {
-          add(RedisRow.SMALL, commands.collection(port, collection, members));
-          add(RedisRow.LARGE, commands.collection(port, collection, LARGE_TIMES * members));
+          add(RedisRow.SMALL, commands.collection(port, collection, members, false));
+          add(RedisRow.LARGE, commands.collection(port, collection, LARGE_TIMES * members, false));
         }
         case BLOCKED, BLOCKED_CONSUMERS, FAILOVER -> {} // they follow the turns
       }
@@ -308,7 +332,9 @@ public final class RedisBenchmark extends Benchmark {
       CommandLoop get = commands.get(at);
       switch (part) {
         case GET_PIPELINE ->
-            loads.add(new RedisLoad(RedisRow.GET_PIPELINE, subject, commands.pipelines(at, false)));
+            loads.add(
+                new RedisLoad(
+                    RedisRow.GET_PIPELINE, subject, commands.pipelines(at, false, false)));
         case GET_ALONE -> loads.add(new RedisLoad(RedisRow.GET_ALONE, subject, get.alone()));
         case GET_UNCACHED -> {
           CommandLoop many = manyKeys.get(at);
@@ -349,10 +375,25 @@ public final class RedisBenchmark extends Benchmark {
       switch (part) {
         case SET ->
             loads.add(new RedisLoad(RedisRow.SET, rival, commands.set(portOf(rival), waits)));
+        case HSET ->
+            loads.add(new RedisLoad(RedisRow.HSET, rival, commands.hset(portOf(rival), waits)));
+        case MULTI ->
+            loads.add(new RedisLoad(RedisRow.MULTI, rival, commands.multi(portOf(rival), waits)));
+        case PIPELINE ->
+            loads.add(
+                new RedisLoad(
+                    RedisRow.PIPELINE, rival, commands.pipelines(portOf(rival), true, waits)));
+        case ZADD ->
+            loads.add(
+                new RedisLoad(
+                    RedisRow.ZADD,
+                    rival,
+                    commands.collection(portOf(rival), CollectionType.ZSET, members, waits)));
         case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE -> prepareReads(part, rival);
         case BULLMQ ->
             loads.add(
-                new RedisLoad(RedisRow.JOBS, rival, BullJobs.start(testbed, portOf(rival), waits)));
+                new RedisLoad(
+                    RedisRow.JOBS, rival, BullJobs.start(testbed, List.of(portOf(rival)), waits)));
         case STREAM -> {
           if (rival == Subject.VALKEY) {
             loads.add(

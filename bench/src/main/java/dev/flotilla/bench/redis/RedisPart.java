@@ -8,6 +8,7 @@ enum RedisPart {
   SET,
   HTTP_SET,
   HSET,
+  MULTI,
   PIPELINE,
   INCR,
   LPUSH,
@@ -28,7 +29,8 @@ enum RedisPart {
   BLOCKED_CONSUMERS,
   STREAM_PENDING,
   GET_UNCACHED,
-  GET_STALE;
+  GET_STALE,
+  BULLMQ_TWO;
 
   boolean isDefault() {
     return compareTo(FAILOVER) <= 0;
@@ -40,7 +42,8 @@ enum RedisPart {
       case SET -> List.of(HTTP_SET);
       case GET -> List.of(HTTP_GET);
       case HTTP_GET -> List.of(GET);
-      case HTTP_SET, HSET, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
+      case BULLMQ_TWO -> List.of(BULLMQ);
+      case HTTP_SET, HSET, MULTI, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
       case INCR_TWO -> List.of(SET, INCR);
       case LPUSH_TWO -> List.of(SET, LPUSH);
       case STREAM_PENDING -> List.of(STREAM);

@@ -1,5 +1,6 @@
 package dev.flotilla.bench.redis;
 
+import dev.flotilla.bench.report.RedisRow;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.testbed.RunLog;
 import dev.flotilla.bench.testbed.Timing;
@@ -96,13 +97,34 @@ final class RedisTurns {
 
   private void take(int round, RedisLoad load, List<Long> pids)
       throws IOException, InterruptedException {
-    Turns.Entrant entrant =
-        new Turns.Entrant(
-            load.subject(),
-            load.row().title,
-            pids,
-            _ -> load.generator().run(LEAD_IN_SECONDS, timing.seconds));
+    Turns.Entrant entrant = entrant(load, pids);
     turns.add(List.of(turns.take(load.row().experiment, round, timing.wholeSeconds(), entrant)));
+  }
+
+  /**
+   * Measures all rounds of one load before the next load, so that the caches stay warm and the runs
+   * that are compared are only seconds apart.
+   */
+  void interleave(Function<Subject, List<Long>> pids, double cacheWarmUpSeconds)
+      throws IOException, InterruptedException {
+    for (RedisRow row : loads.stream().map(RedisLoad::row).distinct().toList()) {
+      List<Turns.Entrant> entrants = new ArrayList<>();
+      for (RedisLoad load : loads.stream().filter(each -> each.row() == row).toList()) {
+        if (load.subject() == Subject.FLOTILLA) {
+          warmUp(load, cacheWarmUpSeconds);
+        }
+        entrants.add(entrant(load, pids.apply(load.subject())));
+      }
+      turns.interleave(row.experiment, entrants);
+    }
+  }
+
+  private Turns.Entrant entrant(RedisLoad load, List<Long> pids) {
+    return new Turns.Entrant(
+        load.subject(),
+        load.row().title,
+        pids,
+        _ -> load.generator().run(LEAD_IN_SECONDS, timing.seconds));
   }
 
   void requireNoFailures() throws IOException {

@@ -37,7 +37,11 @@ public final class RedisPage {
 
   private void rates() {
     rate("SET, against HTTP's writes", RedisRow.SET, RedisRow.HTTP_SET, 1);
-    rate("SET, against Valkey", RedisRow.SET, VALKEY, 0.6);
+    rate("SET, against Valkey", RedisRow.SET, VALKEY, 1.2);
+    rate("SET in pipelines of 16, against Valkey", RedisRow.PIPELINE, VALKEY, 0.8);
+    rate("HSET on random keys, against Valkey", RedisRow.HSET, VALKEY, 0.9);
+    rate("MULTI of two keys, against Valkey", RedisRow.MULTI, VALKEY, 0.6);
+    rate("ZADD in a large sorted set, against Valkey", RedisRow.ZADD, VALKEY, 0.45);
     rate("SET, against Kvrocks", RedisRow.SET, KVROCKS, 0.8);
     rate("GET, against HTTP's reads", RedisRow.GET, RedisRow.HTTP_GET, 1);
     rate("GET, against Valkey", RedisRow.GET, VALKEY, 0.6);
@@ -56,7 +60,7 @@ public final class RedisPage {
     rate("LPUSH through two balancers, against one", RedisRow.LPUSH_TWO, RedisRow.LPUSH, 0.5);
     rate("ZADD in a large sorted set, against SET", RedisRow.ZADD, RedisRow.SET, 0.35);
     figure("BullMQ's jobs a second", RedisRow.JOBS, Sample::perSecond, AT_LEAST, 1_000);
-    rate("BullMQ's jobs, against Valkey", RedisRow.JOBS, VALKEY, 0.5);
+    rate("BullMQ's jobs, against Valkey", RedisRow.JOBS, VALKEY, 0.6);
     rate("entries of a consumer group, against Valkey", RedisRow.STREAM, VALKEY, 0.5);
     rate(
         "the same with many pending entries, against none",

@@ -132,10 +132,12 @@ public final class TurnsPage {
       }
       rows.forEach((entrant, turns) -> {
         List<Sample> against = others.getOrDefault(entrant, List.of());
-        text.row(
+        String[] row =
             cells(
                 List.of(entrant),
-                columns.values().stream().map(figure -> ratio(turns, against, figure)).toList()));
+                columns.values().stream().map(figure -> ratio(turns, against, figure)).toList());
+        row[1] += CpuRatio.of(turns, against).map(CpuRatio::text).orElse("");
+        text.row(row);
       });
     }
     return text.toString();

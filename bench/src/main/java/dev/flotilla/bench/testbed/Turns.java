@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -96,6 +98,39 @@ public final class Turns {
     rotate(entrants, (round, entrant) -> samples.add(take(experiment, round, seconds, entrant)));
     store(experiment, samples);
     return samples;
+  }
+
+  /**
+   * Measures and stores all rounds without pausing any system. A sample counts the servers' usage
+   * since their previous sample, which includes flushes and compactions that end later. The JIT
+   * compiler's CPU time is excluded.
+   */
+  public void interleave(Experiment experiment, List<Entrant> entrants)
+      throws IOException, InterruptedException {
+    Map<Entrant, ProcessUsage> previous = new HashMap<>();
+    rotate(
+        entrants,
+        (round, entrant) -> {
+          ProcessUsage before = previous.computeIfAbsent(entrant, Turns::usageWithoutJit);
+          Reading reading = entrant.generator().run(1);
+          ProcessUsage after = usageWithoutJit(entrant);
+          previous.put(entrant, after);
+          add(
+              List.of(
+                  sample(
+                      experiment,
+                      round,
+                      entrant.subject(),
+                      entrant.variant(),
+                      reading,
+                      after.since(before),
+                      0)));
+        });
+  }
+
+  private static ProcessUsage usageWithoutJit(Entrant entrant) {
+    long jitNanos = WarmUp.of(Path.of("/proc"), entrant.pids()).compilerNanos().getAsLong();
+    return ProcessUsage.of(entrant.pids()).since(new ProcessUsage(jitNanos, 0, 0));
   }
 
   /** Gives each subject a turn in each round of the run. */

@@ -91,7 +91,18 @@ final class RespProtocolTest {
     assertThat(succeeds(incr, SET, "+OK ")).isFalse();
   }
 
-  private static boolean succeeds(RespProtocol protocol, LoadOperation operation, String lines) {
+  @Test
+  void aTransactionSucceedsOnlyIfBothCommandsAndTheWaitDo() {
+    RespTransactions durable = new RespTransactions(true);
+    String queued = "+OK +QUEUED +QUEUED ";
+    assertThat(succeeds(durable, SET, queued + "*2 :5 :0 *2 :1 :1 ")).isTrue();
+    assertThat(succeeds(durable, SET, queued + "*2 :5 -WRONGTYPE *2 :1 :1 ")).isFalse();
+    assertThat(succeeds(durable, SET, queued + "*-1 *2 :1 :1 ")).isFalse();
+    assertThat(succeeds(durable, SET, queued + "*2 :5 :0 *2 :1 :0 ")).isFalse();
+  }
+
+  private static boolean succeeds(
+      Protocol<List<RespProtocol.Answer>> protocol, LoadOperation operation, String lines) {
     EmbeddedChannel connection = new EmbeddedChannel();
     protocol.addDecoder(connection.pipeline());
     connection.writeInbound(Unpooled.wrappedBuffer(bytes(lines.replace(" ", "\r\n"))));

@@ -18,7 +18,7 @@ final class RedisPageTest {
                 turn(RedisRow.SET, VALKEY, 200, 0, Map.of()),
                 turn(RedisRow.INCR, FLOTILLA, 400, 0, Map.of()),
                 turn(RedisRow.INCR_TWO, FLOTILLA, 100, 0, Map.of())))
-        .contains("SET, against Valkey | 0.50 (0.50–0.50) | ≥ 0.6 | missed |")
+        .contains("SET, against Valkey | 0.50 (0.50–0.50) | ≥ 1.2 | missed |")
         .contains("INCR on one key, against SET | 4.00 (4.00–4.00) | ≥ 1.5 | met |")
         .contains("INCR through two balancers, against one | 0.25 (0.25–0.25) | ≥ 0.5 | missed |")
         .contains("SET, against Kvrocks | – | ≥ 0.8 | not measured |");
@@ -31,7 +31,7 @@ final class RedisPageTest {
                 turn(RedisRow.SET, FLOTILLA, 100, 1, Map.of()),
                 turn(RedisRow.SET, VALKEY, 100, 0, Map.of()),
                 turn(RedisRow.HSET, FLOTILLA, 100, 0, Map.of())))
-        .contains("≥ 0.6 | missed: requests failed |")
+        .contains("≥ 1.2 | missed: requests failed |")
         .contains("≥ 0.85 | unknown: the other's requests failed |")
         .doesNotContain("| met |");
   }
