@@ -27,6 +27,14 @@ final class RocksDbReclaimer implements AutoCloseable {
   private static final int GARBAGE_DIVISOR = 3;
   private static final long MIN_GARBAGE_BYTES = 1 << 20;
 
+  /**
+   * For this many runs after a rewrite, about four minutes, small amounts of overwritten data start
+   * no further rewrite. Otherwise a small, busy database would be rewritten after every flush.
+   */
+  static final int COOLDOWN_RUNS = 20;
+
+  private static final long MAX_COOLDOWN_GARBAGE_BYTES = 128 << 20;
+
   /** RocksDB deletes the input of a compaction when it has written at most about this much. */
   private static final long MAX_STEP_BYTES = 512L << 20;
 
@@ -55,6 +63,7 @@ final class RocksDbReclaimer implements AutoCloseable {
   /** Held while the database is used, so that it is not closed meanwhile. */
   private final ReentrantLock lock = new ReentrantLock();
 
+  private int cooldownRunsLeft;
   private volatile long answeredRequests;
   private volatile long diskBytes;
   private volatile KvEngine.Traffic traffic = KvEngine.Traffic.NONE;
@@ -138,6 +147,10 @@ final class RocksDbReclaimer implements AutoCloseable {
     // A share and not a size, because tables may be compressed.
     double share = (double) replacing / Math.max(1, recent);
     long replaced = Math.min(aboveLastLevel(tables), (long) (share * diskBytes));
+    if (cooldownRunsLeft > 0) {
+      cooldownRunsLeft--;
+      replaced = replaced < MAX_COOLDOWN_GARBAGE_BYTES ? 0 : replaced;
+    }
     boolean worthIt = freed + replaced >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
     if ((worthIt || seenRequests > answeredRequests) && hasRoomFor(diskBytes - freed)) {
       db.compactRange(db.getDefaultColumnFamily(), null, null, options);
@@ -146,6 +159,7 @@ final class RocksDbReclaimer implements AutoCloseable {
       replacingBytes.addAndGet(-replacing);
       diskBytes = size(db.getLiveFilesMetaData());
       answeredRequests = seenRequests;
+      cooldownRunsLeft = COOLDOWN_RUNS;
     }
   }
 

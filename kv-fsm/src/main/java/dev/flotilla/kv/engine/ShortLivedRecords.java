@@ -1,6 +1,8 @@
 package dev.flotilla.kv.engine;
 
-import java.nio.ByteBuffer;
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -19,7 +21,7 @@ final class ShortLivedRecords {
   private static final int NO_PREFIX = -1;
 
   private final long maxBytes;
-  private final Map<ByteBuffer, byte[]> records = new LinkedHashMap<>();
+  private final Map<Key, byte[]> records = new LinkedHashMap<>();
   private long bytes;
   private int maxPrefix = NO_PREFIX;
 
@@ -32,19 +34,19 @@ final class ShortLivedRecords {
     if (bytes + sizeOf(key, value) > maxBytes) {
       return false;
     }
-    records.put(ByteBuffer.wrap(key), value);
+    records.put(new Key(key), value);
     bytes += sizeOf(key, value);
     maxPrefix = Math.max(maxPrefix, CacheRecord.prefix(key));
     return true;
   }
 
   byte @Nullable [] get(byte[] key) {
-    return records.isEmpty() ? null : records.get(ByteBuffer.wrap(key));
+    return records.isEmpty() ? null : records.get(new Key(key));
   }
 
   /** Returns whether the key was here. */
   boolean remove(byte[] key) {
-    byte[] value = records.isEmpty() ? null : records.remove(ByteBuffer.wrap(key));
+    byte[] value = records.isEmpty() ? null : records.remove(new Key(key));
     if (value != null) {
       bytes -= sizeOf(key, value);
     }
@@ -73,5 +75,21 @@ final class ShortLivedRecords {
 
   private static long sizeOf(byte[] key, byte[] value) {
     return (long) ENTRY_BYTES + key.length + value.length;
+  }
+
+  /** A map key. Every read and write looks one up, and {@code ByteBuffer} hashes byte by byte. */
+  @SuppressWarnings("ArrayRecordComponent") // equals and hashCode compare the contents
+  private record Key(byte[] array) {
+    private static final Hasher64 XXH3 = Hashing.xxh3_64();
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Key key && Arrays.equals(array, key.array);
+    }
+
+    @Override
+    public int hashCode() {
+      return XXH3.hashBytesToInt(array);
+    }
   }
 }

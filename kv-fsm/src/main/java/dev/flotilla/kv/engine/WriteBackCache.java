@@ -41,11 +41,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteBackCache {
 
-  /**
-   * The buffer's size divided by a segment's size. The frozen and the active segment together take
-   * half of the buffer.
-   */
+  /** The buffer's size divided by the space that a new active segment is sure to have. */
   private static final int SEGMENTS_PER_BUFFER = 4;
+
+  /**
+   * The share of the buffer that the active segment may fill while no segment is frozen. A larger
+   * segment absorbs more overwrites. The rest of the buffer must hold the next segment, the gap
+   * that a large record leaves at the buffer's end, and the short-lived records that are drained
+   * into both segments.
+   */
+  private static final double MAX_SEGMENT_SHARE = 0.4;
 
   private static final int WAYS = 8;
   private static final int BYTES_PER_CELL = 64;
@@ -60,6 +65,7 @@ final class WriteBackCache {
 
   private final byte[] buffer;
   private final int segmentBytes;
+  private final int maxSegmentBytes;
 
   /** Position and tag per index cell. Positions that are no longer in the buffer count as empty. */
   private final long[] index;
@@ -92,6 +98,7 @@ final class WriteBackCache {
     }
     buffer = new byte[capacityBytes / CacheRecord.ALIGNMENT * CacheRecord.ALIGNMENT];
     segmentBytes = buffer.length / SEGMENTS_PER_BUFFER;
+    maxSegmentBytes = (int) (buffer.length * MAX_SEGMENT_SHARE);
     index = new long[Integer.highestOneBit(capacityBytes / BYTES_PER_CELL - 1) * 2];
     chains = new long[Math.min(MAX_CHAINS, Integer.highestOneBit(capacityBytes / BYTES_PER_CHAIN))];
     // Position 0, the initial value in index and chains, must be outside the buffer.
@@ -144,7 +151,7 @@ final class WriteBackCache {
   }
 
   boolean hasRoomFor(long bytes) {
-    return activeBytes() + bytes <= segmentBytes;
+    return activeBytes() + bytes <= (isFrozen() ? segmentBytes : maxSegmentBytes);
   }
 
   /** Whether an empty segment has room for this many bytes. */

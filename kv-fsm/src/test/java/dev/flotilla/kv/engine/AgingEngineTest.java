@@ -214,4 +214,19 @@ final class AgingEngineTest {
     assertThat(diskBytes()).isLessThan(11L * MEGABYTE);
     assertThat(engine.usage().diskBytes()).isBetween(10L * MEGABYTE, diskBytes());
   }
+
+  @Test
+  void overwritesSoonAfterARewriteAreReclaimedOnlyAfterTheCooldown() throws IOException {
+    for (int round = 0; round < 2; round++) {
+      put("large", 0, 4, MEGABYTE);
+      engine.flush();
+      resources.reclaimSpace();
+    }
+    assertThat(diskBytes()).isGreaterThan(8L * MEGABYTE);
+
+    for (int run = 0; run < RocksDbReclaimer.COOLDOWN_RUNS; run++) {
+      resources.reclaimSpace();
+    }
+    assertThat(diskBytes()).isLessThan(5L * MEGABYTE);
+  }
 }

@@ -85,7 +85,7 @@ final class WriteBackCacheTest {
     while (cache.keep(bytes("key-" + kept), new byte[97])) {
       kept++;
     }
-    assertThat(kept).isBetween(10, CAPACITY / 4 / 128);
+    assertThat(kept).isBetween(CAPACITY / 3 / 128, CAPACITY * 2 / 5 / 128);
 
     assertThat(played(cache.freeze())).containsExactly("a=1");
     assertThat(cache.keep(bytes("another"), new byte[97])).isTrue();

@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.client.ring.SlotTable;
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -87,8 +88,14 @@ final class StateMachines {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines(), compactionTurn(group)),
         shared.flushes(),
-        shared.caches().take(node, group),
+        writeBackBytes(group),
         scannedPrefix);
+  }
+
+  /** A change history rounds its share down to a power of two, and the cache gets the remainder. */
+  private int writeBackBytes(ClusterConfig.Group group) {
+    int share = shared.caches().take(node, group);
+    return group.kind() == GroupKind.KV ? 2 * share - Integer.highestOneBit(share) : share;
   }
 
   /** The first voters have a turn each. A later member takes one that three voters leave free. */
