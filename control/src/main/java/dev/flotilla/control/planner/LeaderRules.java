@@ -1,9 +1,11 @@
 package dev.flotilla.control.planner;
 
+import dev.flotilla.client.routing.GroupView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +24,11 @@ final class LeaderRules {
 
   private final Draft draft;
   private final Brakes brakes;
+
+  /** The ids of the groups whose leaders are kept together, and so are not balanced. */
+  private final Set<Integer> colocated = new TreeSet<>();
+
+  private int colocationTransfers;
 
   LeaderRules(Draft draft, Brakes brakes) {
     this.draft = draft;
@@ -121,11 +128,61 @@ final class LeaderRules {
    * transfers through other nodes then evens them out. When no chain is left, no placement of the
    * leaders is more even (Harvey et al., semi-matchings for bipartite graphs).
    */
-  void balance() {
+  void balance(boolean colocatesLeaders) {
     Optional<String> forAll =
         brakes.optional().or(brakes::replicasFirst).or(brakes::leadersAreKnown);
+    if (colocatesLeaders) {
+      groupsWithSameVoters().forEach(groups -> colocate(groups, forAll));
+    }
     balance(hop -> brake(hop).isEmpty(), forAll);
     balance(_ -> true, forAll);
+  }
+
+  /** Leaves out the metadata group, which has few writes, and whose leader runs the planner. */
+  private List<List<DraftGroup>> groupsWithSameVoters() {
+    Map<List<Integer>, List<DraftGroup>> byVoters = new LinkedHashMap<>();
+    for (DraftGroup group : draft.groups) {
+      if (!group.name.equals(GroupView.META)) {
+        List<Integer> voters = group.voters.stream().map(node -> node.id).sorted().toList();
+        byVoters.computeIfAbsent(voters, _ -> new ArrayList<>()).add(group);
+      }
+    }
+    return byVoters.values().stream().filter(groups -> groups.size() > 1).toList();
+  }
+
+  /**
+   * Moves the leaderships of groups with the same voters to one node, so that their log entries
+   * share messages and fsyncs. The node that leads most of them gets the rest. Each transfer
+   * confirms that choice, so the plan converges.
+   */
+  private void colocate(List<DraftGroup> groups, Optional<String> forAll) {
+    groups.forEach(group -> colocated.add(group.id));
+    DraftNode to =
+        groups.getFirst().voters.stream()
+            .filter(node -> node.isFit() && !Brakes.isSick(node) && countLedBy(node, groups) > 0)
+            .min(
+                Comparator.comparingInt((DraftNode node) -> node.rank)
+                    .thenComparingLong(node -> -countLedBy(node, groups))
+                    .thenComparingInt(node -> node.id))
+            .orElse(null);
+    if (to == null) {
+      return;
+    }
+    String reason = to.name + " leads other groups with the same voters (colocate-leaders)";
+    for (DraftGroup group : groups) {
+      DraftNode from = group.leader;
+      if (from != null && !from.equals(to) && colocationTransfers < MAX_TRANSFERS) {
+        Hop hop = new Hop(group, from, to);
+        if (isPossible(hop)) {
+          colocationTransfers++;
+          draft.add(PlacementRule.LEADERS, group, from, to, reason, forAll.or(() -> brake(hop)));
+        }
+      }
+    }
+  }
+
+  private static long countLedBy(DraftNode node, List<DraftGroup> groups) {
+    return groups.stream().filter(group -> node.equals(group.leader)).count();
   }
 
   private void balance(Predicate<Hop> allowed, Optional<String> forAll) {
@@ -153,7 +210,7 @@ final class LeaderRules {
   }
 
   /** To a node that leads at least two groups fewer; empty when there is none. */
-  private static List<Hop> shortestChain(
+  private List<Hop> shortestChain(
       DraftNode source, Predicate<Hop> allowed, Set<Integer> exhausted) {
     Map<Integer, Hop> reachedBy = new TreeMap<>();
     Deque<DraftNode> queue = new ArrayDeque<>(List.of(source));
@@ -167,6 +224,7 @@ final class LeaderRules {
           if (to.equals(source)
               || exhausted.contains(to.id)
               || reachedBy.containsKey(to.id)
+              || colocated.contains(group.id)
               || !isPossible(hop)
               || !allowed.test(hop)) {
             continue;

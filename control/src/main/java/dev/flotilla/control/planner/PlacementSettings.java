@@ -110,7 +110,8 @@ public final class PlacementSettings {
     BALANCE_BYTES("auto", Form.AUTO_OR_BOOLEAN),
     MIN_UNEVEN_BYTES("256MiB", Form.SIZE),
     BACKGROUND_PERCENT(Integer.toString(BackgroundBudget.DEFAULT_PERCENT), Form.number(1, 100)),
-    SITES("", Form.SITES);
+    SITES("", Form.SITES),
+    COLOCATE_LEADERS("false", Form.BOOLEAN);
 
     final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
     final String byDefault;
@@ -244,6 +245,10 @@ public final class PlacementSettings {
   /** The share of the time that moves, snapshots and backups get however busy the clients are. */
   public int backgroundPercent() {
     return Integer.parseInt(value(Key.BACKGROUND_PERCENT));
+  }
+
+  boolean colocatesLeaders() {
+    return Booleans.parse(value(Key.COLOCATE_LEADERS));
   }
 
   long minUnevenBytes() {

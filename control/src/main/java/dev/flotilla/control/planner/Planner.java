@@ -35,7 +35,7 @@ public final class Planner {
     voters.spread();
     SortedSet<Integer> uneven = new ShareBalance(draft, brakes, settings).plan();
     new ReplicaBalance(draft, brakes).plan();
-    leaders.balance();
+    leaders.balance(settings.colocatesLeaders());
     return new Plan(List.copyOf(draft.running), List.copyOf(draft.steps), drained, uneven);
   }
 

@@ -27,6 +27,7 @@ public record PlacementSection(
     @Nullable String minUnevenBytes,
     @Nullable String backgroundPercent,
     @Nullable List<String> sites,
+    @Nullable String colocateLeaders,
     @Nullable String nodeSet) {
 
   /**
@@ -48,6 +49,7 @@ public record PlacementSection(
     given.put("min-uneven-bytes", minUnevenBytes);
     given.put("background-percent", backgroundPercent);
     given.put("sites", sites == null ? null : String.join(",", sites));
+    given.put("colocate-leaders", colocateLeaders);
     PlacementSettings settings = PlacementSettings.DEFAULT;
     for (Map.Entry<String, @Nullable String> each : given.entrySet()) {
       String value = each.getValue();
