@@ -192,7 +192,10 @@ final class ServerSettings {
                 failure(name, "argument must be an integer of 0 or more"));
         continue;
       }
-      String fixed = fixedSettings().get(name);
+      String fixed =
+          name.equals(POLICY)
+              ? host.evictionPolicy(client.session.database())
+              : fixedSettings().get(name);
       if (fixed == null) {
         throw Errors.quoting(
             "ERR Unknown option or number of arguments for CONFIG SET - '", pairs.get(i), "'");

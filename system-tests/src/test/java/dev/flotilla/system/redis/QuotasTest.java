@@ -168,6 +168,9 @@ final class QuotasTest {
       patiently().until(() -> Integer.parseInt(redis.call("DBSIZE").substring(1)) <= 50);
       assertThat(redis.call("INFO memory")).contains("maxmemory_policy:allkeys-lru");
       assertThat(redis.call("CONFIG GET maxmemory-policy")).contains("allkeys-lru");
+      assertThat(redis.call("CONFIG SET maxmemory-policy allkeys-lru")).isEqualTo("+OK");
+      assertThat(redis.call("CONFIG SET maxmemory-policy noeviction"))
+          .contains("fixed at 'allkeys-lru'");
       assertThat(redis.call("CLIENT NO-TOUCH ON")).startsWith("-ERR a quota evicts");
       redis.call("SELECT 0");
       assertThat(redis.call("INFO memory")).contains("maxmemory_policy:noeviction");
