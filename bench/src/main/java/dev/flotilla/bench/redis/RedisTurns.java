@@ -115,7 +115,7 @@ final class RedisTurns {
         }
         entrants.add(entrant(load, pids.apply(load.subject())));
       }
-      turns.interleave(row.experiment, entrants);
+      attempt(RunLog.label(row), () -> turns.interleave(row.experiment, entrants));
     }
   }
 

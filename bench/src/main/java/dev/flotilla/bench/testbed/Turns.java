@@ -107,12 +107,22 @@ public final class Turns {
    */
   public void interleave(Experiment experiment, List<Entrant> entrants)
       throws IOException, InterruptedException {
+    ProcessUsage.awaitQuiet(
+        () ->
+            entrants.stream()
+                .map(entrant -> ProcessUsage.of(entrant.pids()))
+                .reduce(ProcessUsage.NONE, ProcessUsage::plus),
+        DISTURBANCE_LIMIT);
     Map<Entrant, ProcessUsage> previous = new HashMap<>();
     rotate(
         entrants,
         (round, entrant) -> {
           ProcessUsage before = previous.computeIfAbsent(entrant, Turns::usageWithoutJit);
           Reading reading = entrant.generator().run(1);
+          if (reading.perSecond() <= 0) {
+            throw new IOException(
+                "no request to " + RunLog.label(entrant.subject()) + " has succeeded");
+          }
           ProcessUsage after = usageWithoutJit(entrant);
           previous.put(entrant, after);
           add(
