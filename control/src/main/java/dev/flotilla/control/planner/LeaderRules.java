@@ -163,6 +163,7 @@ final class LeaderRules {
             .min(
                 Comparator.comparingInt((DraftNode node) -> node.rank)
                     .thenComparingLong(node -> -countLedBy(node, groups))
+                    .thenComparingInt(node -> node.led.size())
                     .thenComparingInt(node -> node.id))
             .orElse(null);
     if (to == null) {
@@ -173,9 +174,13 @@ final class LeaderRules {
       DraftNode from = group.leader;
       if (from != null && !from.equals(to) && colocationTransfers < MAX_TRANSFERS) {
         Hop hop = new Hop(group, from, to);
-        if (isPossible(hop)) {
+        Optional<String> delay = brake(hop);
+        if (isPossible(hop) && delay.isPresent()) {
+          // A transfer that counted as done would delay the transfers of all other groups.
+          draft.addBlocked(PlacementRule.LEADERS, group, from, reason, delay.get());
+        } else if (isPossible(hop)) {
           colocationTransfers++;
-          draft.add(PlacementRule.LEADERS, group, from, to, reason, forAll.or(() -> brake(hop)));
+          draft.add(PlacementRule.LEADERS, group, from, to, reason, forAll);
         }
       }
     }

@@ -60,4 +60,20 @@ final class ColocatedLeadersTest {
     assertThat(cluster.steps()).hasSize(2);
     assertThat(cluster.plan().due()).isEmpty();
   }
+
+  @Test
+  void overlappingSetsOfVotersChooseDifferentNodes() {
+    cluster.addNodes("", "").addGroup(1, 4, 5).addGroup(4, 5, 1).addGroup(5, 1, 4);
+    cluster.groups.values().forEach(group -> group.spec.setPinned(true));
+    List<Integer> leaders = settledLeaders();
+    assertThat(leaders.getFirst()).isNotEqualTo(leaders.getLast());
+  }
+
+  @Test
+  void aSetWithAMissingVoterDelaysNoOtherTransfer() {
+    cluster.addNodes("", "", "", "").addGroup(4, 5, 6).addGroup(4, 5, 7).addGroup(4, 6, 7);
+    cluster.fail(NodeHealth.SUSPECT, 3);
+    assertThat(cluster.plan().due())
+        .anyMatch(step -> step.rule().movesLeader() && step.from() == 4);
+  }
 }
