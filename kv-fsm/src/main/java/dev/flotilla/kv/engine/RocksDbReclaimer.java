@@ -149,7 +149,8 @@ final class RocksDbReclaimer implements AutoCloseable {
     long replaced = Math.min(aboveLastLevel(tables), (long) (share * diskBytes));
     if (cooldownRunsLeft > 0) {
       cooldownRunsLeft--;
-      replaced = replaced < MAX_COOLDOWN_GARBAGE_BYTES ? 0 : replaced;
+      boolean canWait = replaced < MAX_COOLDOWN_GARBAGE_BYTES && hasRoomFor(MAX_STEP_BYTES);
+      replaced = canWait ? 0 : replaced;
     }
     boolean worthIt = freed + replaced >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
     if ((worthIt || seenRequests > answeredRequests) && hasRoomFor(diskBytes - freed)) {

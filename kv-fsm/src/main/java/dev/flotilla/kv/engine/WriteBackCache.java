@@ -41,14 +41,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteBackCache {
 
-  /** The buffer's size divided by the space that a new active segment is sure to have. */
+  /**
+   * The buffer's size divided by the largest write, and by the active segment's limit while another
+   * is frozen.
+   */
   private static final int SEGMENTS_PER_BUFFER = 4;
 
   /**
    * The share of the buffer that the active segment may fill while no segment is frozen. A larger
-   * segment absorbs more overwrites. The rest of the buffer must hold the next segment, the gap
-   * that a large record leaves at the buffer's end, and the short-lived records that are drained
-   * into both segments.
+   * segment absorbs more overwrites.
    */
   private static final double MAX_SEGMENT_SHARE = 0.4;
 
@@ -151,7 +152,13 @@ final class WriteBackCache {
   }
 
   boolean hasRoomFor(long bytes) {
-    return activeBytes() + bytes <= (isFrozen() ? segmentBytes : maxSegmentBytes);
+    if (!isFrozen()) {
+      return activeBytes() + bytes <= maxSegmentBytes;
+    }
+    // A record may leave a gap of its own size at the buffer's end. A quarter of the buffer is
+    // reserved for short-lived records, which are drained into the segment without this check.
+    return activeBytes() + bytes <= segmentBytes
+        && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
   }
 
   /** Whether an empty segment has room for this many bytes. */

@@ -201,6 +201,9 @@ public final class WriteBackEngine implements KvEngine {
     if (!cache.hasRoomFor(treeBytes + size.maxBytes())) {
       awaitBackgroundWrite();
       startBackgroundWrite();
+      if (!cache.hasRoomFor(size.maxBytes())) {
+        awaitBackgroundWrite();
+      }
     }
     writes.replay((key, value) -> {
       boolean wasHeld = shortLived.remove(key);

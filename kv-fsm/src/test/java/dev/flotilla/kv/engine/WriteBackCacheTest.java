@@ -326,4 +326,21 @@ final class WriteBackCacheTest {
   private static String text(byte[] bytes) {
     return new String(bytes, StandardCharsets.UTF_8);
   }
+
+  /** A gap at the buffer's end and drained locks can make a frozen segment exceed its limit. */
+  @Test
+  void anOversizedFrozenSegmentLeavesRoomForDrainedRecords() {
+    int records = 0;
+    while (records < CAPACITY * 7 / 10 / 128) {
+      cache.put(bytes("key-" + records++), new byte[97]);
+    }
+    cache.freeze();
+    while (cache.hasRoomFor(128)) {
+      cache.put(bytes("key-" + records++), new byte[97]);
+    }
+    for (int lock = 0; lock < CAPACITY / 10 / 128; lock++) {
+      cache.put(bytes("lock-" + lock), new byte[97]);
+    }
+    assertThat(cache.get(bytes("key-0"))).hasSize(97);
+  }
 }
