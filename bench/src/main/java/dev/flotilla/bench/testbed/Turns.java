@@ -102,8 +102,8 @@ public final class Turns {
 
   /**
    * Measures and stores all rounds without pausing any system. A sample counts the servers' usage
-   * since their previous sample, which includes flushes and compactions that end later. The JIT
-   * compiler's CPU time is excluded.
+   * during its run, and the flushes and compactions since their previous run. The JIT compilers'
+   * CPU time is excluded.
    */
   public void interleave(Experiment experiment, List<Entrant> entrants)
       throws IOException, InterruptedException {
@@ -113,18 +113,21 @@ public final class Turns {
                 .map(entrant -> ProcessUsage.of(entrant.pids()))
                 .reduce(ProcessUsage.NONE, ProcessUsage::plus),
         DISTURBANCE_LIMIT);
-    Map<Entrant, ProcessUsage> previous = new HashMap<>();
+    Map<Entrant, Long> storageNanosAfterRun = new HashMap<>();
     rotate(
         entrants,
         (round, entrant) -> {
-          ProcessUsage before = previous.computeIfAbsent(entrant, Turns::usageWithoutJit);
+          long storageNanos = storageNanos(entrant);
+          long deferredNanos =
+              storageNanos - storageNanosAfterRun.getOrDefault(entrant, storageNanos);
+          ProcessUsage before = usageWithoutJit(entrant);
           Reading reading = entrant.generator().run(1);
           if (reading.perSecond() <= 0) {
             throw new IOException(
                 "no request to " + RunLog.label(entrant.subject()) + " has succeeded");
           }
-          ProcessUsage after = usageWithoutJit(entrant);
-          previous.put(entrant, after);
+          ProcessUsage after = usageWithoutJit(entrant).plus(new ProcessUsage(deferredNanos, 0, 0));
+          storageNanosAfterRun.put(entrant, storageNanos(entrant));
           add(
               List.of(
                   sample(
@@ -138,8 +141,12 @@ public final class Turns {
         });
   }
 
+  private static long storageNanos(Entrant entrant) {
+    return ThreadCpu.nanos(Path.of("/proc"), entrant.pids(), "rocksdb:", "state-");
+  }
+
   private static ProcessUsage usageWithoutJit(Entrant entrant) {
-    long jitNanos = WarmUp.of(Path.of("/proc"), entrant.pids()).compilerNanos().getAsLong();
+    long jitNanos = ThreadCpu.nanos(Path.of("/proc"), entrant.pids(), "C1 Compiler", "C2 Compiler");
     return ProcessUsage.of(entrant.pids()).since(new ProcessUsage(jitNanos, 0, 0));
   }
 

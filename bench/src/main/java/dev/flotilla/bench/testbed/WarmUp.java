@@ -2,11 +2,9 @@ package dev.flotilla.bench.testbed;
 
 import dev.flotilla.bench.client.Reading;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * Puts load on servers until their JVMs have compiled the code for it. On a slow machine that takes
@@ -27,8 +25,7 @@ record WarmUp(LongSupplier compilerNanos) {
   record Result(double seconds, double perSecond, double compilerCores) {}
 
   static WarmUp of(Path proc, List<Long> pids) {
-    return new WarmUp(
-        () -> pids.stream().mapToLong(pid -> compilerNanos(proc.resolve(pid.toString()))).sum());
+    return new WarmUp(() -> ThreadCpu.nanos(proc, pids, "C2 Compiler"));
   }
 
   /** Runs for these seconds, and up to three times as long while the compilers are busy. */
@@ -43,24 +40,6 @@ record WarmUp(LongSupplier compilerNanos) {
       if (slice < SLICE_SECONDS || cores <= QUIET_CORES || planned + slice > MAX_TIMES * seconds) {
         return new Result(total, last.perSecond(), cores);
       }
-    }
-  }
-
-  private static long compilerNanos(Path process) {
-    try (Stream<Path> threads = Files.list(process.resolve("task"))) {
-      return threads.mapToLong(WarmUp::nanosIfCompiler).sum();
-    } catch (IOException e) {
-      return 0; // it has ended
-    }
-  }
-
-  private static long nanosIfCompiler(Path thread) {
-    try {
-      return Files.readString(thread.resolve("comm")).startsWith("C2 Compiler")
-          ? Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", -1)[0])
-          : 0;
-    } catch (IOException e) {
-      return 0; // it has ended
     }
   }
 }

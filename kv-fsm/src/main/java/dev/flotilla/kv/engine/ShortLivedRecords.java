@@ -78,7 +78,6 @@ final class ShortLivedRecords {
   }
 
   /** A map key. Every read and write looks one up, and {@code ByteBuffer} hashes byte by byte. */
-  @SuppressWarnings("ArrayRecordComponent") // equals and hashCode compare the contents
   private record Key(byte[] array) {
     private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
