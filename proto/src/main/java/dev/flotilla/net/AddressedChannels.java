@@ -7,7 +7,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 
-/** gRPC channels to nodes, each made on first use. Thread-safe. */
+/** A cache of gRPC channels to nodes, keyed by address and created on first use. Thread-safe. */
 public final class AddressedChannels implements AutoCloseable {
   private final Network network;
 
@@ -19,7 +19,10 @@ public final class AddressedChannels implements AutoCloseable {
     this.network = network;
   }
 
-  /** One that has failed connects again at once, instead of after gRPC's exponential back-off. */
+  /**
+   * Returns the channel to an address. A failed channel reconnects immediately, instead of after
+   * gRPC's exponential backoff.
+   */
   public ManagedChannel to(String address) throws StatusException {
     ManagedChannel channel = channel(address);
     channel.resetConnectBackoff();

@@ -3,8 +3,8 @@ package dev.flotilla.net;
 import java.util.random.RandomGenerator;
 
 /**
- * Exponential backoff for connection attempts: factor 1.5, capped, with 25% jitter so that the
- * peers of a restarted node do not all reconnect at once. Not thread-safe.
+ * Exponential backoff for connection attempts, with a factor of 1.5 and a cap. A jitter of 25%
+ * keeps the peers of a restarted node from all reconnecting simultaneously. Not thread-safe.
  */
 public final class Backoff {
   private final long firstNanos;
@@ -13,8 +13,10 @@ public final class Backoff {
   private long nominalNanos;
 
   /**
-   * @param firstNanos nominal length of the first pause
-   * @param maxNanos nominal length that the pauses grow to
+   * Creates a backoff.
+   *
+   * @param firstNanos the initial delay, before jitter
+   * @param maxNanos the maximum delay, before jitter
    */
   public Backoff(long firstNanos, long maxNanos, RandomGenerator random) {
     if (firstNanos <= 0 || maxNanos < firstNanos) {
@@ -33,7 +35,7 @@ public final class Backoff {
     return nominal - nominal / 4 + random.nextLong(nominal / 2 + 1);
   }
 
-  /** Call after a successful attempt. */
+  /** Resets the delay to its initial value, after a successful attempt. */
   public void reset() {
     nominalNanos = firstNanos;
   }

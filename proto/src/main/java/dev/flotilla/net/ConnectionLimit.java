@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the total number of connections of all server channels that share this handler. Otherwise
- * idle connections could exhaust the file descriptors, and a node that cannot open its next log
- * segment exits as after a disk failure.
+ * idle connections could exhaust the file descriptors, and a node that cannot open its next WAL
+ * segment treats that as a disk failure and exits.
  */
 @Sharable
 final class ConnectionLimit extends ChannelInboundHandlerAdapter {
@@ -110,7 +110,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     connections.values().forEach(credentials::closeIfInvalid);
   }
 
-  /** Connections closed because there were too many. */
+  /** Returns the number of connections that were closed because of the limit. */
   long refused() {
     return refused.get();
   }

@@ -37,14 +37,16 @@ final class HostNameResolver extends NameResolver {
     return URI.create("//" + host).getHost() != null;
   }
 
-  /** The target of a channel to this address; needs {@link Provider} in gRPC's registry. */
+  /**
+   * Returns the gRPC target string for an address. {@link Provider} must be registered with gRPC.
+   */
   static String target(NodeAddress address) {
     return SCHEME + ":///" + address;
   }
 
   @Override
   public String getServiceAuthority() {
-    return "node"; // the server does not look at it
+    return "node"; // the server ignores the authority
   }
 
   @Override

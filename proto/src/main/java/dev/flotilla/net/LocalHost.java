@@ -5,11 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** This machine. */
+/** Looks up the name of the local machine. */
 public final class LocalHost {
   private LocalHost() {}
 
-  /** Its name, without asking DNS. */
+  /** Returns the host name without a DNS lookup, or empty if it is unavailable. */
   public static Optional<String> name() {
     try {
       return Optional.of(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());

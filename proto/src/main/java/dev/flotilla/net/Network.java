@@ -34,11 +34,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loops that all servers and channels of one process share: epoll where the system has
- * it, NIO elsewhere. A few threads suffice: callbacks run directly on the event loops and only
- * enqueue, never block.
+ * Owns the Netty event loops that all servers and channels of a process share, and creates gRPC
+ * builders that use them. The transport is epoll where available, and NIO elsewhere. A few threads
+ * suffice, because callbacks run directly on the event loops and only enqueue work, without
+ * blocking.
  *
- * <p>Close it after everything that uses it.
+ * <p>Close this object after everything that uses it.
  */
 public final class Network implements AutoCloseable {
 
@@ -48,7 +49,7 @@ public final class Network implements AutoCloseable {
   /** Largest message a client accepts: a server's single reply may be larger than any request. */
   public static final int MAX_CLIENT_INBOUND_BYTES = 16 << 20;
 
-  /** A sender closes its batch at this size unless it holds a single message. */
+  /** The maximum size of a batch of messages. A batch of a single message may be larger. */
   public static final int BATCH_BYTES = 2 << 20;
 
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
@@ -64,7 +65,7 @@ public final class Network implements AutoCloseable {
   private static final int MIN_CONNECTIONS = 32;
   private static final int MAX_CONNECTIONS = 4_096;
 
-  /** Calls in progress on one connection. Clients and peers need a few at a time. */
+  /** The maximum number of concurrent calls per connection. Clients and peers need only a few. */
   private static final int MAX_CONNECTION_CALLS = 16;
 
   /** Limit of cancelled calls per connection within {@link #RESET_WINDOW_SECONDS}. */
@@ -75,7 +76,7 @@ public final class Network implements AutoCloseable {
   /** Unread replies and partially received messages may each use the heap size divided by this. */
   private static final int BUFFER_HEAP_DIVISOR = 8;
 
-  /** Enough for a few messages of the maximum size. */
+  /** The minimum of each buffer limit, which fits a few messages of the maximum size. */
   private static final long MIN_BUFFER_BYTES = 16L << 20;
 
   static {
@@ -84,7 +85,7 @@ public final class Network implements AutoCloseable {
 
   private final EventLoopGroup loops;
 
-  /** Null unless this view gives out only one loop. */
+  /** The event loop to which this view is pinned by {@link #on}, or null. */
   private final @Nullable EventLoop pinned;
 
   private final Class<? extends Channel> channelType;
@@ -93,17 +94,17 @@ public final class Network implements AutoCloseable {
   private final PartialMessages partialMessages;
   private final boolean epoll;
 
-  /** Encrypted connections to servers. */
+  /** The outbound TLS connections, which are closed if their certificate becomes invalid. */
   private final ChannelGroup dialed;
 
-  /** Null = plain text. */
+  /** The TLS credentials, or null for plain text. */
   private final @Nullable Credentials credentials;
 
   /**
-   * Limits connections to a quarter of the process's descriptors, because files need some too, and
-   * to 4,096.
+   * Creates a network with default limits. Connections are limited to 4,096, and to a quarter of
+   * the process's file descriptors, because files need descriptors too.
    *
-   * @param threads event loop threads for the whole process, at least one
+   * @param threads the number of event loop threads for the whole process, at least one
    */
   public Network(int threads) {
     this(
@@ -113,10 +114,12 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * @param threads event loop threads for the whole process, at least one
-   * @param maxConnections limit across all servers
-   * @param maxBufferBytes limit across all servers, applied separately to unread replies and to
-   *     partially received messages
+   * Creates a network with explicit limits.
+   *
+   * @param threads the number of event loop threads for the whole process, at least one
+   * @param maxConnections the connection limit across all servers
+   * @param maxBufferBytes the memory limit across all servers, applied separately to unread replies
+   *     and to partially received messages
    */
   public Network(int threads, int maxConnections, long maxBufferBytes) {
     if (threads < 1) {
@@ -147,10 +150,11 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * A view of this network that uses mutual TLS. Connections close soon after their certificate
-   * expires or is revoked. Close either the view or the original; the caller owns the credentials.
+   * Returns a view of this network that uses mutual TLS. Connections are closed soon after their
+   * certificate expires or is revoked. Close either the view or the original; the caller owns the
+   * credentials.
    *
-   * @param identity null = plain text
+   * @param identity the TLS credentials, or null to return this network unchanged
    */
   public Network with(@Nullable Credentials identity) {
     if (identity == null) {
@@ -163,7 +167,10 @@ public final class Network implements AutoCloseable {
     return new Network(this, identity, pinned);
   }
 
-  /** A view whose {@link #nextLoop} is always this one of its loops. */
+  /**
+   * Returns a view of this network whose {@link #nextLoop} always returns the given loop, which
+   * must be one of this network's.
+   */
   public Network on(EventLoop loop) {
     return new Network(this, credentials, loop);
   }
@@ -172,7 +179,7 @@ public final class Network implements AutoCloseable {
     try {
       return Epoll.isAvailable();
     } catch (NoClassDefFoundError absent) {
-      return false; // the client's jar for applications has no native transport
+      return false; // the client library's jar has no native transport
     }
   }
 
@@ -190,12 +197,12 @@ public final class Network implements AutoCloseable {
     return channel;
   }
 
-  /** Connections that servers closed because too many were open. */
+  /** Returns the number of connections that servers closed because too many were open. */
   public long refusedConnections() {
     return connectionLimit.refused();
   }
 
-  /** Memory for the replies of all servers made here. */
+  /** Returns the memory budget for unread replies, which all of this network's servers share. */
   public ReplyBudget replies() {
     return replies;
   }
@@ -209,7 +216,7 @@ public final class Network implements AutoCloseable {
         call.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 
-  /** All event loops, for servers that are not made here. */
+  /** Returns all event loops, for servers that do not use {@link #serverBuilder}. */
   public EventLoopGroup loops() {
     return loops;
   }

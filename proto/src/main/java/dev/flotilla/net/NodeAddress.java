@@ -7,10 +7,10 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 
 /**
- * Where a server listens: {@code host:port}, with IPv6 hosts in brackets.
+ * The address of a server, written as {@code host:port} with IPv6 hosts in brackets.
  *
  * @param host a name or an IP address, without brackets
- * @param port 0 to 65535; 0 only makes sense for listening
+ * @param port the port from 0 to 65535, where 0 is meaningful only for listening
  */
 public record NodeAddress(String host, int port) {
 
@@ -21,7 +21,9 @@ public record NodeAddress(String host, int port) {
   }
 
   /**
-   * @throws IllegalArgumentException when the text is not {@code host:port}
+   * Parses an address.
+   *
+   * @throws IllegalArgumentException if the text is not {@code host:port}
    */
   public static NodeAddress parse(String text) {
     int colon = text.lastIndexOf(':');
@@ -38,7 +40,7 @@ public record NodeAddress(String host, int port) {
     }
   }
 
-  /** The socket address if the host is an IP literal. */
+  /** Returns the socket address if the host is an IP literal, which needs no DNS lookup. */
   Optional<InetSocketAddress> withoutLookup() {
     if (!NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host)) {
       return Optional.empty();

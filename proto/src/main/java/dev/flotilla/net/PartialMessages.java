@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
 final class PartialMessages extends ServerStreamTracer.Factory implements ServerInterceptor {
   private static final Logger log = LoggerFactory.getLogger(PartialMessages.class);
 
-  /** Smaller messages are not tracked. The call limit bounds them to about 50,000. */
+  /**
+   * Messages up to this size are not tracked. The limits on connections and calls bound their
+   * number to about 50,000.
+   */
   private static final int SMALL_BYTES = 1 << 10;
 
   private static final Context.Key<Call> CALL = Context.key("flotilla-partial-message");
@@ -43,11 +46,16 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
   private final WarningLimit warnings;
   private final Set<Call> large = ConcurrentHashMap.newKeySet();
 
-  /** The call being disconnected. One at a time, because memory is freed only after the close. */
+  /**
+   * The call whose connection is being closed, or null. Only one is closed at a time, because its
+   * memory is freed only after the close.
+   */
   private final AtomicReference<@Nullable Call> disconnecting = new AtomicReference<>();
 
   /**
-   * @param disconnect closes the connection of a call with these attributes
+   * Creates the limiter.
+   *
+   * @param disconnect closes the connection of the call with the given attributes
    */
   PartialMessages(long maxBytes, LongSupplier nanoTime, Consumer<Attributes> disconnect) {
     this.maxBytes = maxBytes;
@@ -78,7 +86,10 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
     };
   }
 
-  /** The transport calls it from one thread at a time. */
+  /**
+   * Tracks the buffered bytes of one call. The transport invokes the tracer from one thread at a
+   * time.
+   */
   private final class Call extends ServerStreamTracer {
     private volatile @Nullable Attributes connection;
     private volatile long sinceNanos;

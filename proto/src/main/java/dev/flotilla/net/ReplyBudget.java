@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Memory for replies that clients have not read yet, shared by all servers of the process.
+ * Limits the memory of replies that clients have not read yet, across all servers of the process.
  *
- * <p>A client may hold as many bytes as remain free. One client that does not read thus gets half
- * of the budget, two get a third each, and a client that reads always finds room. While replies are
- * refused, clients that read nothing for {@link #STALLED_NANOS} are disconnected, the largest
- * first.
+ * <p>The per-client limit is a dynamic threshold: a client may hold as many bytes as remain free. A
+ * single client that does not read thus gets half of the budget, two get a third each, and capacity
+ * always remains for a client that reads. While replies are being refused, clients that have read
+ * nothing for {@link #STALLED_NANOS} are disconnected, the largest first.
  */
 public final class ReplyBudget {
   private static final Logger log = LoggerFactory.getLogger(ReplyBudget.class);
@@ -66,20 +66,26 @@ public final class ReplyBudget {
     return refused.get();
   }
 
-  /** Clients disconnected because they did not read. */
+  /** Returns the number of clients that were disconnected for not reading their replies. */
   public long disconnected() {
     return disconnected.get();
   }
 
-  /** The replies of one client. Thread-safe. */
+  /** Tracks the unread replies of one client. Thread-safe. */
   public final class Account {
-    /** Makes the balance negative, whatever is added or released later. */
+    /**
+     * The balance of a closed account, which stays negative regardless of later reservations and
+     * releases.
+     */
     private static final long CLOSED = Long.MIN_VALUE / 2;
 
     private final Runnable disconnect;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** Counts releases. One thread writes it. */
+    /**
+     * The number of releases, which is used to detect stalled clients. Only one thread writes this
+     * field.
+     */
     private volatile long releases;
 
     // Guarded by the budget.
@@ -121,7 +127,10 @@ public final class ReplyBudget {
       }
     }
 
-    /** Call it from one thread only. */
+    /**
+     * Releases the memory of replies that have been sent. This method must be called from a single
+     * thread.
+     */
     @SuppressWarnings("NonAtomicVolatileUpdate")
     public void release(long sentBytes) {
       releases++;
@@ -130,7 +139,7 @@ public final class ReplyBudget {
       }
     }
 
-    /** Releases everything. */
+    /** Closes the account and releases all its memory. */
     public void close() {
       accounts.remove(this);
       long balance = bytes.getAndSet(CLOSED);

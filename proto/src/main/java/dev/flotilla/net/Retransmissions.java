@@ -7,7 +7,8 @@ import io.netty.channel.epoll.EpollTcpInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the packets that TCP sends again on one connection. Only Linux tells; elsewhere it is 0.
+ * Counts the TCP retransmissions of one connection. The count is available only on Linux, and is 0
+ * elsewhere.
  */
 public final class Retransmissions {
   private final EpollTcpInfo info = new EpollTcpInfo();
@@ -19,7 +20,10 @@ public final class Retransmissions {
     return connection;
   }
 
-  /** Those since the last call. Must be called on the connection's event loop. */
+  /**
+   * Returns the number of retransmissions since the previous call. This method must be called on
+   * the connection's event loop.
+   */
   public long takeNew() {
     if (!(channel instanceof EpollSocketChannel socket)) {
       return 0;

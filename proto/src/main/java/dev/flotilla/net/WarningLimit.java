@@ -3,7 +3,7 @@ package dev.flotilla.net;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Allows one warning a minute, so that clients cannot fill the log of a server. */
+/** Limits a warning to once per minute, so that clients cannot flood a server's log. */
 public final class WarningLimit {
   static final long INTERVAL_NANOS = 60_000_000_000L;
 
@@ -15,7 +15,10 @@ public final class WarningLimit {
     lastNanos = new AtomicLong(nanoTime.getAsLong() - INTERVAL_NANOS);
   }
 
-  /** Whether to log now. The caller that gets true must do so. */
+  /**
+   * Returns whether the warning should be logged now. A result of true starts a new interval, so
+   * the caller must then log it.
+   */
   public boolean isDue() {
     long now = nanoTime.getAsLong();
     long last = lastNanos.get();

@@ -1,6 +1,6 @@
 /**
- * Event loops, addresses, connection limits and back-off, shared by every socket of a process.
- * Requests, routing and keys do not belong here.
+ * The transport layer on Netty and gRPC: event loops, addresses, connection limits and backoff,
+ * shared by every socket of a process. Requests, routing and keys do not belong here.
  */
 @NullMarked
 package dev.flotilla.net;

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys in {@code [start, end)}.
+ * A half-open range of keys, {@code [start, end)}, ordered as unsigned bytes.
  *
- * @param end null = unbounded
+ * @param end the exclusive upper bound, or null if there is none
  */
 public record KeyInterval(ByteString start, @Nullable ByteString end)
     implements Comparable<KeyInterval> {
-  /** The {@code range_end} that means no upper bound. */
+  /** The {@code range_end} of etcd's API that means no upper bound: a single zero byte. */
   public static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
   public static final KeyInterval ALL = new KeyInterval(ByteString.EMPTY, null);
@@ -19,7 +19,10 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return new KeyInterval(key, after(key));
   }
 
-  /** As in a range request: an empty end means a single key, and {@code \0} no upper bound. */
+  /**
+   * Converts the bounds of an etcd range request, where an empty end means a single key and {@code
+   * \0} means no upper bound.
+   */
   public static KeyInterval of(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return ofKey(key);
@@ -27,17 +30,17 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return new KeyInterval(key, rangeEnd.equals(UNBOUNDED) ? null : rangeEnd);
   }
 
-  /** The first key after this one. */
+  /** Returns the smallest key greater than the given key. */
   public static ByteString after(ByteString key) {
     return key.concat(UNBOUNDED);
   }
 
-  /** The smallest key with the prefix. Keys are never empty. */
+  /** Returns the smallest key with the prefix. Keys are never empty. */
   public static ByteString firstOf(ByteString prefix) {
     return prefix.isEmpty() ? UNBOUNDED : prefix;
   }
 
-  /** The {@code range_end} of all keys that begin with the prefix. */
+  /** Returns the {@code range_end} for all keys that begin with the prefix. */
   public static ByteString afterPrefix(ByteString prefix) {
     for (int last = prefix.size() - 1; last >= 0; last--) {
       if (prefix.byteAt(last) != (byte) 0xFF) {
@@ -48,26 +51,25 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return UNBOUNDED;
   }
 
-  /** The keys that begin with the prefix. */
+  /** Returns the interval of all keys that begin with the prefix. */
   public static KeyInterval ofPrefix(ByteString prefix) {
     return of(firstOf(prefix), afterPrefix(prefix));
   }
 
-  /** The intersection. */
   public KeyInterval intersect(KeyInterval other) {
     return new KeyInterval(
         RangeOrder.BYTES.compare(start, other.start) >= 0 ? start : other.start,
         compareEnds(end, other.end) <= 0 ? end : other.end);
   }
 
-  /** The smallest interval that has the keys of both. */
+  /** Returns the smallest interval that contains both intervals. */
   public KeyInterval span(KeyInterval other) {
     return new KeyInterval(
         RangeOrder.BYTES.compare(start, other.start) <= 0 ? start : other.start,
         compareEnds(end, other.end) >= 0 ? end : other.end);
   }
 
-  /** Whether all keys of the other are in this one. */
+  /** Returns whether this interval contains every key of the other interval. */
   public boolean covers(KeyInterval other) {
     return RangeOrder.BYTES.compare(start, other.start) <= 0 && compareEnds(end, other.end) >= 0;
   }
@@ -76,7 +78,7 @@ public record KeyInterval(ByteString start, @Nullable ByteString end)
     return end != null && RangeOrder.BYTES.compare(start, end) >= 0;
   }
 
-  /** Whether the interval contains only {@code start}. */
+  /** Returns whether the interval contains only {@code start}. */
   public boolean isOneKey() {
     return end != null
         && end.size() == start.size() + 1

@@ -6,7 +6,7 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** The order in which a range returns its keys. */
+/** The sort orders of etcd range requests. */
 public final class RangeOrder {
   /** The order of keys: unsigned bytes. */
   public static final Comparator<ByteString> BYTES = ByteString.unsignedLexicographicalComparator();
@@ -14,9 +14,9 @@ public final class RangeOrder {
   private RangeOrder() {}
 
   /**
-   * Empty for ascending key order.
+   * Returns the comparator for a request, or empty for the natural, ascending key order.
    *
-   * @throws IllegalArgumentException when the sort target is unknown
+   * @throws IllegalArgumentException if the sort target is unknown
    */
   public static Optional<Comparator<KeyValue>> of(RangeRequest range) {
     Comparator<KeyValue> order =

@@ -22,7 +22,7 @@ import java.util.Optional;
  * </pre>
  */
 public final class RangePages {
-  /** What a key takes in memory beyond its encoded size. */
+  /** The memory overhead of a key beyond its encoded size. */
   private static final long OBJECT_BYTES = 128;
 
   private final RangeRequest range;
@@ -39,7 +39,7 @@ public final class RangePages {
     this.order = RangeOrder.of(range);
   }
 
-  /** The request for the first page. */
+  /** Returns the request for the first page. */
   public RangeRequest first() {
     // Pages that are sorted by value can only be merged with their values.
     return isSortedByValue() ? range.toBuilder().setKeysOnly(false).build() : range;
@@ -69,12 +69,13 @@ public final class RangePages {
         first().toBuilder().setKey(page.getNextKey()).setRevision(page.getRevision());
     if (order.isEmpty() && limit > 0) {
       next.setLimit(Math.max(1, limit - kvs.size()));
-      next.setCountOnly(more || range.getCountOnly()); // then only the count is missing
+      // Once the limit is exceeded, the remaining keys are only counted.
+      next.setCountOnly(more || range.getCountOnly());
     }
     return Optional.of(next.build());
   }
 
-  /** Approximate memory of the keys so far. */
+  /** Returns the approximate memory used by the keys collected so far. */
   public long bytes() {
     return bytes;
   }
@@ -84,8 +85,9 @@ public final class RangePages {
   }
 
   /**
-   * Lowers the limit to the keys so far, if the range has one and is in key order. Its reader then
-   * finds {@code more} set, and continues after the last key as it does at its own limit.
+   * Lowers the limit to the number of keys collected so far, if the request has a limit and is in
+   * key order. The client then sees {@code more} set, and continues after the last key as if it had
+   * reached its own limit.
    *
    * @return whether the limit was lowered
    */
@@ -97,7 +99,7 @@ public final class RangePages {
     return possible;
   }
 
-  /** The whole answer, without a header. */
+  /** Returns the merged response, without a header. */
   public RangeResponse response() {
     order.ifPresent(kvs::sort);
     if (range.getKeysOnly() && isSortedByValue()) {

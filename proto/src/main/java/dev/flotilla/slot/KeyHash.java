@@ -2,7 +2,10 @@ package dev.flotilla.slot;
 
 import com.google.protobuf.ByteString;
 
-/** Names a key in a roll call. Nodes and balancers must agree on it, so it never changes. */
+/**
+ * The 64-bit hash that identifies a key in the cache invalidations and access reports that nodes
+ * and balancers exchange. Both sides must agree on the function, so it must never change.
+ */
 public final class KeyHash {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
   private static final long FNV_PRIME = 0x100000001b3L;
@@ -13,7 +16,10 @@ public final class KeyHash {
     return of(key.toByteArray(), key.size());
   }
 
-  /** FNV-1a of 64 bits, and then MurmurHash3's finalizer, so that every bit can choose a bucket. */
+  /**
+   * Hashes the first {@code size} bytes with 64-bit FNV-1a, followed by MurmurHash3's finalizer so
+   * that any bits of the result can select a bucket.
+   */
   public static long of(byte[] key, int size) {
     long hash = FNV_OFFSET;
     for (int i = 0; i < size; i++) {

@@ -1,6 +1,6 @@
 package dev.flotilla.slot;
 
-/** One slot or more: half-open, {@code [from, to)}. */
+/** A non-empty, half-open range of slots, {@code [from, to)}. */
 public record SlotRange(int from, int to) {
   public SlotRange {
     if (from < 0 || from >= to || to > Slots.COUNT) {

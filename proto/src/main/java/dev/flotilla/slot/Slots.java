@@ -3,9 +3,9 @@ package dev.flotilla.slot;
 import com.google.protobuf.ByteString;
 
 /**
- * Keys to slots: CRC16/XMODEM of the key modulo 16384, as in the Redis Cluster specification, so
- * that existing cluster clients agree with us. If the key has a non-empty hash tag in braces, only
- * the tag is hashed, so keys with the same tag share a slot.
+ * Maps keys to slots. The slot is the CRC16/XMODEM of the key modulo 16384, as in the Redis Cluster
+ * specification, so that existing cluster clients compute the same slots. If the key has a
+ * non-empty hash tag in braces, only the tag is hashed, so keys with the same tag share a slot.
  */
 public final class Slots {
   public static final int COUNT = 16_384;
@@ -15,17 +15,20 @@ public final class Slots {
 
   private Slots() {}
 
-  /** The slot of a key, 0..16383. */
+  /** Returns the slot of a key, from 0 to 16383. */
   public static int of(byte[] key) {
     return of(key, key.length);
   }
 
-  /** Copying a key costs less than reading its bytes one by one. */
+  /**
+   * Returns the slot of a key. The key is copied, which is cheaper than reading its bytes one by
+   * one.
+   */
   public static int of(ByteString key) {
     return of(key.toByteArray());
   }
 
-  /** The slot of the key in the first bytes of an array. */
+  /** Returns the slot of the key that occupies the first {@code size} bytes of the array. */
   public static int of(byte[] key, int size) {
     int open = indexOf(key, '{', 0, size);
     if (open >= 0) {

@@ -1,4 +1,7 @@
-/** The key-to-slot hash, on which all clients, balancers and nodes must agree. */
+/**
+ * Hash partitioning: the mapping of keys to slots, on which all clients, balancers and nodes must
+ * agree.
+ */
 @NullMarked
 package dev.flotilla.slot;
 

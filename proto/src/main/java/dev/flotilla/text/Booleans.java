@@ -2,14 +2,16 @@ package dev.flotilla.text;
 
 import java.util.Locale;
 
-/** Reads {@code true}, {@code yes}, {@code on}, {@code 1} and their opposites, in any case. */
+/** Parses {@code true}, {@code yes}, {@code on}, {@code 1} and their opposites, ignoring case. */
 public final class Booleans {
   public static final String FORM = "true or false (or yes, no, on, off, 1, 0)";
 
   private Booleans() {}
 
   /**
-   * @throws InvalidValueException for any other text, also an empty one
+   * Parses a boolean.
+   *
+   * @throws InvalidValueException if the text is empty or is not one of the accepted words
    */
   public static boolean parse(String text) {
     return switch (InvalidValueException.stripped(FORM, text).toLowerCase(Locale.ROOT)) {

@@ -4,10 +4,14 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
 
+/** Suggests a correction for a misspelled word, for use in error messages. */
 public final class DidYouMean {
   private DidYouMean() {}
 
-  /** The candidate with the smallest edit distance, if that is small for the word's length. */
+  /**
+   * Returns the candidate with the smallest edit distance, if that distance is small relative to
+   * the word's length.
+   */
   public static Optional<String> among(String word, Collection<String> candidates) {
     String best = null;
     int bestDistance = Math.max(2, word.length() / 3) + 1;
@@ -22,13 +26,14 @@ public final class DidYouMean {
     return Optional.ofNullable(best);
   }
 
-  /** {@code " (did you mean x?)"}, or nothing. */
+  /** Returns {@code " (did you mean x?)"}, or an empty string if no candidate is close. */
   public static String hint(String word, Collection<String> candidates) {
     return among(word, candidates).map(found -> " (did you mean " + found + "?)").orElse("");
   }
 
   /**
-   * The number of insertions, deletions, replacements and swaps of neighbours between two words.
+   * Returns the number of insertions, deletions, substitutions and adjacent transpositions between
+   * two words.
    */
   static int editDistance(String a, String b) {
     int[][] cost = new int[a.length() + 1][b.length() + 1];

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads and writes durations: numbers with units in falling order, as in {@code 1h30m}, {@code
- * 1.5h} and {@code 90 seconds}, or ISO 8601's {@code PT30S}. A day has 24 hours.
+ * Parses and formats durations: numbers with units in descending order, such as {@code 1h30m},
+ * {@code 1.5h} and {@code 90 seconds}, or ISO 8601's {@code PT30S}. A day has 24 hours.
  */
 public final class Durations {
   public static final String FORM = "a duration such as 50ms, 2s or 1m";
@@ -23,7 +23,10 @@ public final class Durations {
 
   private static final Duration ONE_MILLISECOND = Duration.ofMillis(1);
 
-  /** Exact as a number of JSON, and far from overflow when it is added to a time. */
+  /**
+   * The longest duration in milliseconds that is exact as a JSON number. Adding it to a time cannot
+   * overflow.
+   */
   private static final Duration MAX_MILLIS = Duration.ofMillis(1L << 53);
 
   public static final int MAX_TTL_DAYS = 36_600;
@@ -35,16 +38,17 @@ public final class Durations {
   private static final Pattern BARE_NUMBER = Pattern.compile("[1-9]\\d{0,17}(\\.\\d{1,9})?");
   private static final Pattern PART = Pattern.compile("(" + NUMBER + ")\\s*(\\p{L}+)\\s*");
 
-  /** The groups are the parts before and after the T. */
+  /** Matches an ISO 8601 duration, and captures the parts before and after the T. */
   private static final Pattern ISO =
       Pattern.compile("P((?:[\\d.]+[YMWD])*)(?:T((?:[\\d.]+[HMS])+))?", Pattern.CASE_INSENSITIVE);
 
   private Durations() {}
 
   /**
-   * A duration of zero or more, rounded down to microseconds.
+   * Parses a non-negative duration, rounded down to microseconds.
    *
-   * @throws InvalidValueException also for one that is ambiguous, overflows, or is rounded to zero
+   * @throws InvalidValueException if the text is malformed or ambiguous, overflows, or would be
+   *     rounded to zero
    */
   public static Duration parse(String text) {
     String parts = withoutIso(InvalidValueException.stripped(FORM, text));
@@ -68,9 +72,9 @@ public final class Durations {
   }
 
   /**
-   * A duration from {@code min} to {@code max}.
+   * Parses a duration from {@code min} to {@code max}.
    *
-   * @throws InvalidValueException for any other text
+   * @throws InvalidValueException if the text is invalid or out of range
    */
   public static Duration parse(String text, Duration min, Duration max) {
     Duration duration = parse(text);
@@ -84,17 +88,19 @@ public final class Durations {
   }
 
   /**
-   * Whole milliseconds, as for a timeout. Never zero, which would mean "none".
+   * Parses a duration such as a timeout into whole milliseconds. Zero is rejected, because it would
+   * mean "none".
    *
-   * @throws InvalidValueException for any other text
+   * @throws InvalidValueException if the text is invalid or out of range
    */
   public static long parseMillis(String text) {
     return parse(text, ONE_MILLISECOND, MAX_MILLIS).toMillis();
   }
 
   /**
-   * Like {@link #parseMillis}, but a refusal names the limit of a time to live. A value between the
-   * two limits is left to its group, which refuses only that operation of a batch.
+   * Like {@link #parseMillis}, but the error message states the maximum time to live. A value
+   * between that maximum and the parser's limit is accepted here, so that the Raft group rejects
+   * only the affected operation of a batch.
    */
   public static long parseTtlMillis(String text) {
     if (BARE_NUMBER.matcher(text).matches()) {
@@ -106,7 +112,10 @@ public final class Durations {
     return parseMillis(text);
   }
 
-  /** ISO's M means months before the T, and minutes after it. */
+  /**
+   * Rewrites an ISO 8601 duration as numbers with units. Letter case preserves the meaning of M,
+   * which is months before the T and minutes after it.
+   */
   private static String withoutIso(String value) {
     Matcher iso = ISO.matcher(value);
     if (!iso.matches()) {
@@ -117,7 +126,7 @@ public final class Durations {
         + (time == null ? "" : time.toLowerCase(Locale.ROOT));
   }
 
-  /** In nanoseconds. */
+  /** Returns the length of a unit in nanoseconds. */
   private static long unit(String name, String text) {
     if (name.equals("M")) {
       throw invalid(text, "M may mean months, so write min for minutes, or a number of days");
@@ -156,7 +165,7 @@ public final class Durations {
     return new InvalidValueException(FORM, text, why);
   }
 
-  /** A text in s, ms or us, which every release reads back. */
+  /** Formats a duration in s, ms or us, which every release can parse. */
   public static String format(Duration duration) {
     if (duration.getNano() % MILLISECOND >= MICROSECOND) {
       return duration.dividedBy(Duration.ofNanos(MICROSECOND)) + "us";

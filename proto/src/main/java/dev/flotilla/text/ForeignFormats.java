@@ -5,18 +5,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Recognises the files that people give in place of a text, by their first bytes. */
+/**
+ * Recognizes, by their magic bytes, the file formats that users mistakenly supply where a text file
+ * is expected.
+ */
 public final class ForeignFormats {
-  /** Every mark lies within so many bytes. */
+  /** The number of leading bytes that suffices to match every signature. */
   public static final int HEAD_BYTES = 265;
 
-  /** The description of the one format that Flotilla itself writes. */
+  /**
+   * The description of the only listed format that Flotilla itself writes: a snapshot saved through
+   * the etcd API.
+   */
   public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
 
   private static final String FROM_REDIS =
       "Start a Redis on it, and copy that with flotilla import --redis";
 
-  /** No mark is a word alone, because a file may hold a password that begins with it. */
+  /**
+   * The known formats. No signature is just a plain word, because a text file may hold a password
+   * that begins with that word.
+   */
   private static final List<Format> FORMATS =
       List.of(
           compressed("\\x1f\\x8b", "gzip"),
@@ -64,7 +73,10 @@ public final class ForeignFormats {
     return format(mark, "compressed with " + tool + "; unpack it first");
   }
 
-  /** What the file is and what to do with it, to follow "it is". Empty if it may be a text. */
+  /**
+   * Returns a phrase, to follow "it is", that says what the file is and what to do with it. Returns
+   * empty if the file may be text.
+   */
   public static Optional<String> describe(byte[] head) {
     String bytes = new String(head, StandardCharsets.ISO_8859_1);
     return FORMATS.stream()

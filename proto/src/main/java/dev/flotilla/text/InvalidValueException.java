@@ -1,18 +1,23 @@
 package dev.flotilla.text;
 
-/** A text is not a value of the wanted kind. The message names it, and shows valid examples. */
+/**
+ * Thrown when a text cannot be parsed as the expected kind of value. The message quotes the text,
+ * and shows valid examples.
+ */
 public final class InvalidValueException extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 
-  /** No value is longer, so a parser's work and a message's length are limited. */
+  /** The maximum length of a value, which bounds a parser's work and the length of a message. */
   private static final int MAX_CHARS = 80;
 
   private final String found;
   private final String why;
 
   /**
-   * @param form what is expected, as in {@code a duration such as 2s}
-   * @param why empty when the form says enough
+   * Creates the exception.
+   *
+   * @param form describes the expected input, such as {@code a duration such as 2s}
+   * @param why a further explanation, or empty if none is needed
    */
   public InvalidValueException(String form, String text, String why) {
     super("expected " + form + ", " + found(text, why));
@@ -20,7 +25,10 @@ public final class InvalidValueException extends IllegalArgumentException {
     this.why = why;
   }
 
-  /** The end of the message, as in {@code found "1M"; ...}, for a caller with its own examples. */
+  /**
+   * Returns the end of the message, such as {@code found "1M"; ...}, for a caller that supplies its
+   * own examples.
+   */
   public String found() {
     return found;
   }
@@ -33,7 +41,10 @@ public final class InvalidValueException extends IllegalArgumentException {
     return why;
   }
 
-  /** The text without the white space around it. Throws if that is too long to be a value. */
+  /**
+   * Returns the text without surrounding whitespace, or throws if the result is too long to be a
+   * value.
+   */
   static String stripped(String form, String text) {
     String value = text.strip();
     if (value.length() > MAX_CHARS) {
@@ -42,7 +53,10 @@ public final class InvalidValueException extends IllegalArgumentException {
     return value;
   }
 
-  /** A message is one line, and must not control the terminal that shows it. */
+  /**
+   * Quotes and truncates the text. Control characters are replaced, so that the message stays on
+   * one line and cannot control a terminal.
+   */
   private static String quoted(String text) {
     StringBuilder shown = new StringBuilder("\"");
     text.codePoints()

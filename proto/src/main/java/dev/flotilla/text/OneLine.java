@@ -8,8 +8,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys and values on a single line: printable text as it is, everything else in Base64 after
- * {@value #MARK}. {@code -o json} distinguishes text that begins with this mark.
+ * Formats keys, values and messages for single-line output. Printable text is shown unchanged, and
+ * other data is shown in Base64 after the prefix {@code base64:}. Only JSON output ({@code -o
+ * json}) distinguishes text that happens to begin with this prefix.
  */
 public final class OneLine {
   static final String MARK = "base64:";
@@ -19,8 +20,10 @@ public final class OneLine {
   private OneLine() {}
 
   /**
-   * @param text null when the bytes are not text
-   * @param base64 the bytes when there is no text
+   * Formats a key or value.
+   *
+   * @param text the data as text, or null if it is binary
+   * @param base64 the Base64-encoded data, which is used if {@code text} is null
    */
   public static String of(@Nullable String text, @Nullable String base64) {
     if (text == null) {
@@ -31,7 +34,7 @@ public final class OneLine {
         : MARK + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The bytes as text; empty when they are not UTF-8. */
+  /** Decodes the bytes as UTF-8, or returns empty if they are not valid UTF-8. */
   public static Optional<String> utf8(byte[] bytes) {
     try {
       return Optional.of(
@@ -48,24 +51,26 @@ public final class OneLine {
     return plain.toString();
   }
 
-  /** The start of a word from the input, for a message. */
+  /** Truncates a word from the input for use in a message. */
   public static String shortened(String word) {
     return word.length() > MAX_SHOWN ? word.substring(0, MAX_SHOWN) + "..." : word;
   }
 
-  /** Bytes as {@link #of} shows them, such as a key of Redis. */
+  /** Formats raw bytes, such as a Redis key, like {@link #of}. */
   public static String ofBytes(byte[] bytes) {
     return of(utf8(bytes).orElse(null), Base64.getEncoder().encodeToString(bytes));
   }
 
-  /** What the JSON parser found wrong, without its remarks on its own options. */
+  /** Returns the JSON parser's error message without its references to parser options. */
   public static String jsonProblem(@Nullable String message) {
     return printable(
         ParserMessages.plain(message)
             .replace("maybe a (non-standard) comment?", "a comment is a line that begins with #"));
   }
 
-  /** Control characters, and Unicode's line and paragraph separators. */
+  /**
+   * Returns whether the character is a control character, or Unicode's line or paragraph separator.
+   */
   private static boolean isControl(int character) {
     return Character.isISOControl(character) || character == 0x2028 || character == 0x2029;
   }

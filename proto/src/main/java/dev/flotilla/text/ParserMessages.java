@@ -4,13 +4,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Jackson's messages for users, who can change their input but none of its settings. */
+/**
+ * Rewrites Jackson's error messages for end users, who can change their input but not the parser's
+ * settings.
+ */
 public final class ParserMessages {
   private static final int MAX_CHARS = 200;
 
   private static final Pattern NO_NUMBER = Pattern.compile("Non-standard token '([^']{1,12})'");
 
-  /** Where a message goes on to name settings, classes and kinds of tokens. */
+  /**
+   * Matches the point at which a message starts to mention parser settings, classes or token types.
+   */
   private static final Pattern FOR_PROGRAMMERS =
       Pattern.compile(
           " \\((start marker|for \\w+ starting|not recognized|bound as|(?!')[^()]*`)|: enable `|\\n"
@@ -19,7 +24,9 @@ public final class ParserMessages {
   private ParserMessages() {}
 
   /**
-   * @param message the original message, which has no position
+   * Returns the message without details meant for programmers.
+   *
+   * @param message Jackson's original message, without the location
    */
   public static String plain(@Nullable String message) {
     String text = String.valueOf(message);

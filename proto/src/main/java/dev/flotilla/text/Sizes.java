@@ -6,11 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads and writes sizes. Every unit is binary, as in the JVM's options: {@code 512M}, {@code
- * 512MB}, {@code 512Mi} and {@code 512MiB} are the same.
+ * Parses and formats sizes in bytes. Every unit is binary, as in the JVM's options: {@code 512M},
+ * {@code 512MB}, {@code 512Mi} and {@code 512MiB} are the same.
  *
- * <p>The script {@code flotilla} reads {@code memory} before there is a JVM. It has the same
- * grammar, whose limits on digits keep its 64-bit arithmetic exact.
+ * <p>The {@code flotilla} shell script parses the {@code memory} setting with the same grammar
+ * before the JVM starts. The limits on the number of digits keep the script's 64-bit arithmetic
+ * exact.
  */
 public final class Sizes {
   public static final String FORM = "a size such as 4KiB, 16MiB or a number of bytes";
@@ -20,15 +21,15 @@ public final class Sizes {
           "(?=\\.?\\d)(\\d{0,18})(?:\\.(\\d{1,6}))?\\s*(?:([kmgt])i?b?|b|bytes?)?",
           Pattern.CASE_INSENSITIVE);
 
-  /** Each is 1024 times the one before. Release 0.3 reads no larger one. */
+  /** The units used for formatting, in powers of 1024. Release 0.3 cannot parse larger units. */
   private static final List<String> WRITTEN_UNITS = List.of("B", "KiB", "MiB", "GiB");
 
   private Sizes() {}
 
   /**
-   * The number of bytes, zero or more. A fraction is rounded down to whole bytes.
+   * Parses a non-negative size, rounded down to whole bytes.
    *
-   * @throws InvalidValueException also for a size that overflows, or is rounded to zero
+   * @throws InvalidValueException if the text is malformed, overflows, or would be rounded to zero
    */
   public static long parse(String text) {
     Matcher size = SIZE.matcher(InvalidValueException.stripped(FORM, text));
@@ -47,14 +48,16 @@ public final class Sizes {
     }
     long millionths = Long.parseLong((fraction + "00000").substring(0, 6));
     long bytes = (whole << shift) + (millionths << shift) / 1_000_000;
-    // Without a unit, 1.000 may mean a thousand.
+    // A fraction needs a unit, because 1.000 means a thousand in some locales.
     if (shift == 0 || (bytes == 0 && millionths > 0)) {
       throw new InvalidValueException(FORM, text, "bytes have no fractions");
     }
     return bytes;
   }
 
-  /** A text that {@link #parse} reads back, in the largest unit without a fraction. */
+  /**
+   * Formats a size in the largest unit that needs no fraction, such that {@link #parse} accepts it.
+   */
   public static String format(long bytes) {
     int unit = Math.min(Long.numberOfTrailingZeros(bytes) / 10, WRITTEN_UNITS.size() - 1);
     return bytes <= 0 || unit == 0

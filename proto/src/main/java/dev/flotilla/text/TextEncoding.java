@@ -13,17 +13,18 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/** Recognises Unicode's encodings by the first bytes of a text. */
+/** Detects the Unicode encoding of a text from its first bytes, and converts the text to UTF-8. */
 public final class TextEncoding {
   private static final int MARK_BYTES = 4;
 
   private TextEncoding() {}
 
   /**
-   * The text as UTF-8, without its byte order mark. Bytes that look like neither UTF-16 nor UTF-32
-   * pass unchanged.
+   * Returns the text as UTF-8, without its byte order mark. Input that looks like neither UTF-16
+   * nor UTF-32 is passed through unchanged.
    *
-   * @throws IOException also when the input is one of the {@link ForeignFormats}
+   * @throws IOException if reading fails, or if the input is in a known non-text format ({@link
+   *     ForeignFormats})
    */
   public static InputStream toUtf8(InputStream bytes) throws IOException {
     Peeking in = new Peeking(bytes);
@@ -37,7 +38,7 @@ public final class TextEncoding {
       in.skipNBytes(3);
       return in;
     }
-    // Without a mark, the zero bytes of the first character show the encoding.
+    // Without a byte order mark, the zero bytes of the first character reveal the encoding.
     if (start.matches("fffe0000|(?!00)..000000")) {
       return new Converted(in, Charset.forName("UTF-32LE"));
     }
@@ -59,7 +60,8 @@ public final class TextEncoding {
     }
 
     /**
-     * The first bytes, as far as they have come. A pipe may wait for an answer to its first line.
+     * Returns the leading bytes that have already arrived. Waiting for more could deadlock, because
+     * the writer of a pipe may be waiting for a response to its first line.
      */
     byte[] head() throws IOException {
       mark(MARK_BYTES);

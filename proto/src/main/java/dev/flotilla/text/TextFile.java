@@ -9,14 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads a small text file at once. */
+/** Reads a small text file into a string. */
 public final class TextFile {
   public static final int MAX_BYTES = 4 << 20;
 
   private TextFile() {}
 
   /**
-   * The whole text, with an LF after each line.
+   * Returns the whole text, with an LF after each line.
    *
    * @throws IOException if the file is unreadable, larger than 4 MiB or not text; see {@link #why}
    */
@@ -32,7 +32,10 @@ public final class TextFile {
     }
   }
 
-  /** Why a file cannot be read. For the most common causes the JDK's message is only the path. */
+  /**
+   * Describes why a file could not be read. The JDK's message for the most common causes contains
+   * only the path.
+   */
   public static String why(IOException failure) {
     return switch (failure) {
       case NoSuchFileException unused -> "there is no such file";

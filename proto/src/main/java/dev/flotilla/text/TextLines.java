@@ -11,13 +11,17 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Reads the lines of a text in any {@link TextEncoding}. A line ends with LF or CR LF. A lone CR
- * ends lines only in a text whose first line ends so; elsewhere it is part of its line.
+ * Reads the lines of a text in any encoding that {@link TextEncoding} detects. A line ends with LF
+ * or CR LF. A bare CR ends lines only if the first line ends with one, and is otherwise part of its
+ * line.
  */
 public final class TextLines {
   private static final String BYTE_ORDER_MARK = "\ufeff";
 
-  /** What a lenient decoder, which is many times faster, makes of a wrong byte. */
+  /**
+   * The character that lenient decoding, which is many times faster than strict decoding,
+   * substitutes for an invalid byte.
+   */
   private static final char REPLACEMENT_CHARACTER = '\ufffd';
 
   /** Control characters that no encoding of text uses. */
@@ -31,7 +35,7 @@ public final class TextLines {
   private long number;
   private boolean returnEndsLines = true;
 
-  /** A line cannot be read as text. The lines after it can still be read. */
+  /** Thrown when a line cannot be read as text. The following lines can still be read. */
   public static final class BadLineException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -42,27 +46,27 @@ public final class TextLines {
       this.problem = problem;
     }
 
-    /** The message without its subject, as in {@code is too long}. */
+    /** Returns the message without the line number, such as {@code is too long}. */
     public String problem() {
       return problem;
     }
   }
 
-  /** The caller closes the stream. */
+  /** Creates a reader. The caller is responsible for closing the stream. */
   public TextLines(InputStream in, int maxLineBytes) throws IOException {
     this.in = TextEncoding.toUtf8(in);
     this.maxLineBytes = maxLineBytes;
   }
 
-  /** The number of the line that was read last, from 1. */
+  /** Returns the 1-based number of the last line read. */
   public long number() {
     return number;
   }
 
   /**
-   * The next line without its end; empty at the end of the text.
+   * Returns the next line without its terminator, or empty at the end of the text.
    *
-   * @throws BadLineException when the line is too long or not UTF-8
+   * @throws BadLineException if the line is too long or is not UTF-8
    */
   public Optional<String> next() throws IOException {
     if (peek() < 0) {
@@ -90,11 +94,11 @@ public final class TextLines {
           number, "is too long: it has more than " + maxLineBytes + " bytes");
     }
     String text = decode(line.toByteArray());
-    // Files that were joined have their marks at the start of later lines.
+    // Concatenated files have byte order marks at the start of later lines.
     return Optional.of(text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text);
   }
 
-  /** The position of the next CR or LF, or the end of the buffer. */
+  /** Returns the position of the next CR or LF, or the end of the buffer. */
   private int lineEnd(int from) {
     int at = from;
     while (at < limit && buffer[at] != '\n' && buffer[at] != '\r') {
@@ -103,7 +107,7 @@ public final class TextLines {
     return at;
   }
 
-  /** Reads a CR or LF. False if it is a CR that belongs to the line. */
+  /** Consumes a CR, LF or CR LF. Returns false if it was a CR that belongs to the line. */
   private boolean readLineEnd() throws IOException {
     boolean isLineFeed = buffer[position++] == '\n';
     if (!isLineFeed && peek() == '\n') {
@@ -132,7 +136,8 @@ public final class TextLines {
     ByteBuffer bytes = ByteBuffer.wrap(line);
     CharBuffer text = CharBuffer.allocate(line.length);
     if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
-      // A line of binary data may be too short to tell, so those around it count too.
+      // A single line may be too short to identify as binary, so the surrounding bytes are checked
+      // too.
       if (BINARY.matcher(new String(buffer, 0, limit, StandardCharsets.ISO_8859_1)).find()
           || BINARY.matcher(lenient).find()) {
         throw new BadLineException(number, "is binary data, not text");
@@ -146,7 +151,10 @@ public final class TextLines {
     return text.flip().toString();
   }
 
-  /** The remaining lines, each with an LF. A read never goes beyond the end of a line. */
+  /**
+   * Returns a reader of the remaining lines, each followed by an LF. A single read never goes
+   * beyond the end of a line.
+   */
   public Reader reader() {
     return new Reader() {
       private String line = "";

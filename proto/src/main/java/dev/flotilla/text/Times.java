@@ -9,14 +9,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads points in time: a date and time with its offset, seconds since 1970 after an {@code @}, or
- * a duration before now. No zone is ever guessed, because a guess could be hours off.
+ * Parses points in time: a date and time with its offset, {@code @} followed by seconds since 1970,
+ * or a duration before now. A time zone is never assumed, because the result could be hours off.
  */
 public final class Times {
   public static final String FORM =
       "a time with its zone, such as 2026-03-01T14:04:00Z, 2026-03-01 15:04 +0100, @1772373840 or -5m";
 
-  /** Go prints the zone's name after its offset. Alone, a name such as IST has several meanings. */
+  /**
+   * Matches a date and time. A zone name may follow the offset, as Go prints it. A name such as IST
+   * is not accepted without an offset, because it is ambiguous.
+   */
   private static final Pattern DATE_AND_TIME =
       Pattern.compile(
           "([+-]?[\\d-]+)(?:T| +)([\\d:.,]+) *(?:Z|UTC|GMT|([+-][\\d:]+)(?: +[A-Z]{1,5})?)",
@@ -25,16 +28,19 @@ public final class Times {
   private static final Pattern EPOCH = Pattern.compile("@(\\d+)(\\.\\d{1,9})?");
   private static final Pattern AGO = Pattern.compile("-(.+)|(.+) ago", Pattern.CASE_INSENSITIVE);
 
-  /** Enough until the year 5138. Milliseconds have had more digits since 1973. */
+  /**
+   * The maximum digits of epoch seconds, which suffices until the year 5138. Epoch milliseconds
+   * have had more digits since 1973, and are thus detected.
+   */
   private static final int MAX_EPOCH_DIGITS = 11;
 
   private Times() {}
 
   /**
-   * The time, rounded down to milliseconds.
+   * Parses a time, rounded down to milliseconds.
    *
-   * @param now from which {@code -5m} and {@code 5 minutes ago} count
-   * @throws InvalidValueException for any other text
+   * @param now the reference for relative times such as {@code -5m} and {@code 5 minutes ago}
+   * @throws InvalidValueException if the text is not a valid time
    */
   public static Instant parse(String text, Instant now) {
     try {

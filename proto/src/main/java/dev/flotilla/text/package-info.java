@@ -1,10 +1,12 @@
 /**
- * The one reader of text that people supply: cluster, access, token and certificate files, and the
- * input of commands. It accepts what editors and Windows save, and names the cause when it cannot.
+ * Decoding and parsing of user-supplied text: configuration, access, token and certificate files,
+ * and the input of commands. The readers accept the encodings and line endings that common editors
+ * and Windows produce, and report the cause when an input is unreadable.
  *
- * <p>Each kind of value has one parser, which serves files, flags, variables and routes: {@link
- * dev.flotilla.text.Durations}, {@link dev.flotilla.text.Sizes}, {@link dev.flotilla.text.Booleans}
- * and {@link dev.flotilla.text.Times}. None of them depends on the locale.
+ * <p>Each kind of value has a single parser, which serves files, command-line flags, environment
+ * variables and HTTP parameters: {@link dev.flotilla.text.Durations}, {@link
+ * dev.flotilla.text.Sizes}, {@link dev.flotilla.text.Booleans} and {@link dev.flotilla.text.Times}.
+ * None of them depends on the locale.
  */
 @NullMarked
 package dev.flotilla.text;

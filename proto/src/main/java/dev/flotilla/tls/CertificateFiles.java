@@ -3,12 +3,13 @@ package dev.flotilla.tls;
 import java.nio.file.Path;
 
 /**
- * PEM files of one process.
+ * The paths of the PEM files that one process uses for TLS.
  *
- * @param authorities the certificate authorities to trust; two while one replaces the other
- * @param certificate of this process, followed by those of intermediate authorities
- * @param key of the certificate: PKCS #8, not encrypted
- * @param revoked lists of revoked certificates (CRL), signed by the authorities; the file may be
+ * @param authorities the certificate authorities to trust, of which there are two during a CA
+ *     rotation
+ * @param certificate this process's certificate, followed by any intermediate certificates
+ * @param key the certificate's private key, as unencrypted PKCS #8
+ * @param revoked the certificate revocation lists, signed by the authorities. The file may be
  *     missing
  */
 public record CertificateFiles(Path authorities, Path certificate, Path key, Path revoked) {}

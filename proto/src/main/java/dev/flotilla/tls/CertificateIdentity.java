@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * The identity of a certificate's holder, encoded as a URI of the form {@code
  * flotilla://CLUSTER/ROLE/NAME} among its subject alternative names.
  *
- * @param name the node id for the role NODE
+ * @param name the holder's name, which for a node is its id
  */
 public record CertificateIdentity(String cluster, Role role, String name) {
 
-  /** Each server's access table defines the permissions of a role. */
+  /** The kind of certificate holder. Each server defines the permissions of each role. */
   public enum Role {
     NODE,
     BALANCER,
@@ -33,7 +33,10 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     CLIENT,
     /** Reads status and metrics. */
     MONITOR,
-    /** The backup agent: reads all data as checkpoints and logs, and writes no key. */
+    /**
+     * The process that takes backups. This role reads all data as checkpoints and logs, and writes
+     * no key.
+     */
     BACKUP,
     /** Calls balancers only, which check the user's permissions. */
     USER;
@@ -61,7 +64,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     return new CertificateIdentity(cluster, Role.NODE, Integer.toString(id));
   }
 
-  /** Empty when the text has another form or role. */
+  /** Parses an identity URI, or returns empty if it is malformed or has an unknown role. */
   public static Optional<CertificateIdentity> parse(String uri) {
     Matcher parts = FORM.matcher(uri);
     return parts.matches()
@@ -72,7 +75,10 @@ public record CertificateIdentity(String cluster, Role role, String name) {
         : Optional.empty();
   }
 
-  /** All identities of a certificate. A shared certificate has one per node. */
+  /**
+   * Returns all identities in a certificate. A certificate that several nodes share has one for
+   * each node.
+   */
   public static List<CertificateIdentity> of(X509Certificate certificate) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -88,10 +94,10 @@ public record CertificateIdentity(String cluster, Role role, String name) {
   }
 
   /**
-   * The identities of a connection's peer.
+   * Returns the identities of a connection's peer.
    *
-   * @param session null = not encrypted
-   * @return empty when the peer sent no certificate, or one without an identity
+   * @param session the TLS session, or null if the connection is not encrypted
+   * @return an empty list if the peer sent no certificate, or a certificate without an identity
    */
   public static List<CertificateIdentity> of(@Nullable SSLSession session) {
     return certificate(session).map(CertificateIdentity::of).orElse(List.of());

@@ -23,7 +23,10 @@ record CertificateSet(
     List<X509CRL> revoked) {
 
   /**
-   * @throws IOException naming the file and what is wrong with it
+   * Reads and checks the files.
+   *
+   * @throws IOException if a file is unreadable or invalid. The message names the file and the
+   *     problem
    */
   static CertificateSet read(CertificateFiles files) throws IOException {
     List<X509Certificate> authorities = Pem.certificates(files.authorities());
@@ -58,10 +61,11 @@ record CertificateSet(
     }
     List<X509CRL> found = Pem.revocationLists(file);
     if (found.isEmpty()) {
-      // E.g. truncated by a full disk. Accepting it would make revoked certificates valid.
+      // The file may have been truncated by a full disk. Accepting it would make revoked
+      // certificates valid.
       throw new IOException(file + ": expected revocation lists in PEM, found none");
     }
-    // Lists of authorities that are no longer trusted do not matter.
+    // Revocation lists from authorities that are no longer trusted are ignored.
     List<X509CRL> lists = found.stream().filter(list -> isIssuedByAny(authorities, list)).toList();
     for (X509CRL list : lists) {
       if (authorities.stream().noneMatch(authority -> signed(authority, list))) {
@@ -90,7 +94,10 @@ record CertificateSet(
     return revoked.stream().anyMatch(list -> list.isRevoked(certificate));
   }
 
-  /** Compares keys by their encoding, because {@link PrivateKey} does not define equals. */
+  /**
+   * Returns whether both sets have the same content. Keys are compared by their encoding, because
+   * {@link PrivateKey} does not define equals.
+   */
   boolean sameAs(CertificateSet other) {
     return authorities.equals(other.authorities)
         && chain.equals(other.chain)

@@ -58,21 +58,25 @@ public final class Credentials implements AutoCloseable {
   private static final String PROTOCOL = "TLSv1.3";
 
   /**
-   * BoringSSL where netty-tcnative is on the class path and loads. The JDK's ciphers are slow until
-   * the optimising compiler has reached them, which takes a loaded server a minute.
+   * The TLS implementation, which is BoringSSL if netty-tcnative is on the class path and loads.
+   * The JDK's ciphers are slow until the JIT has optimized them, which takes a minute on a loaded
+   * server.
    */
   private static final SslProvider PROVIDER =
       OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
 
   /**
-   * A resumed session skips the check of the peer's certificate, which may have been revoked or
-   * lost its authority since. Servers accept tickets for longer than this, so they should send
-   * none: {@code jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL, {@code
+   * The TLS session timeout. The timeout is minimal, because a resumed session skips validating the
+   * peer's certificate, which may since have been revoked or lost its trusted authority. Servers
+   * accept session tickets for longer than this, so they should issue none: {@code
+   * jdk.tls.server.newSessionTicketCount=0} and, for BoringSSL, {@code
    * jdk.tls.server.enableSessionTicketExtension=false}.
    */
   private static final int SESSION_SECONDS = 1;
 
-  /** When the peer's certificate expires. Kept, because reading a session's chain is slow. */
+  /**
+   * The expiry time of the peer's certificate, cached because reading a session's chain is slow.
+   */
   private static final AttributeKey<Instant> PEER_EXPIRES =
       AttributeKey.valueOf(Credentials.class, "peer-expires");
 
@@ -110,16 +114,18 @@ public final class Credentials implements AutoCloseable {
   }
 
   /**
-   * Reads the files, and again whenever they change, until {@link #close}.
+   * Loads the files, and reloads them whenever they change until {@link #close} is called.
    *
-   * @throws IOException naming the file and what is wrong with it
+   * @throws IOException if a file is unreadable or invalid. The message names the file and the
+   *     problem
    */
   public static Credentials load(CertificateFiles files) throws IOException {
     return load(files, InstantSource.system());
   }
 
   /**
-   * @param clock decides when open connections have outlived their certificates
+   * Like {@link #load(CertificateFiles)}, with the clock that decides when the certificates of open
+   * connections have expired.
    */
   public static Credentials load(CertificateFiles files, InstantSource clock) throws IOException {
     try {
@@ -175,8 +181,8 @@ public final class Credentials implements AutoCloseable {
   }
 
   /**
-   * @param listener called every two seconds, on a thread that may block; passes its connections to
-   *     {@link #closeIfInvalid}
+   * Registers a listener that is called every two seconds, on a thread that may block. The listener
+   * should pass its open connections to {@link #closeIfInvalid}.
    */
   public void onCheck(Runnable listener) {
     listeners.add(listener);
@@ -186,12 +192,12 @@ public final class Credentials implements AutoCloseable {
     return CertificateIdentity.of(current.chain().getFirst());
   }
 
-  /** When this process's certificate expires. */
+  /** Returns when this process's certificate expires. */
   public Instant expires() {
     return current.chain().getFirst().getNotAfter().toInstant();
   }
 
-  /** When the last of the trusted authorities expires. */
+  /** Returns when the last of the trusted authorities expires. */
   public Instant authoritiesExpire() {
     return current.authorities().stream()
         .map(authority -> authority.getNotAfter().toInstant())
@@ -199,7 +205,7 @@ public final class Credentials implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Whether the peer's certificate is revoked. */
+  /** Returns whether the peer's certificate is revoked. */
   public boolean isRevoked(SSLSession session) {
     return CertificateIdentity.certificate(session).map(current::isRevoked).orElse(false);
   }
@@ -227,7 +233,7 @@ public final class Credentials implements AutoCloseable {
     }
   }
 
-  /** When the first certificate of the peer's chain expires. */
+  /** Returns the earliest expiry time in the peer's certificate chain. */
   private static Instant peerExpires(SSLSession session) {
     try {
       return Arrays.stream(session.getPeerCertificates())
@@ -235,19 +241,19 @@ public final class Credentials implements AutoCloseable {
           .min(Comparator.naturalOrder())
           .orElse(Instant.MAX);
     } catch (SSLPeerUnverifiedException e) {
-      return Instant.MAX; // the peer has shown none
+      return Instant.MAX; // The peer presented no certificate.
     }
   }
 
-  /** For gRPC servers, which require a certificate. */
+  /** Returns the context for gRPC servers, which require a client certificate. */
   public SslContext forServer() {
     return server;
   }
 
   /**
-   * For servers where client certificates are optional.
+   * Returns a context for servers on which client certificates are optional.
    *
-   * @param protocols ALPN protocols in order of preference
+   * @param protocols the ALPN protocols in order of preference
    */
   public SslContext forPublicServer(String... protocols) {
     return build(
@@ -262,7 +268,7 @@ public final class Credentials implements AutoCloseable {
                     protocols)));
   }
 
-  /** For gRPC channels. */
+  /** Returns the context for gRPC channels. */
   public SslContext forClient() {
     return client;
   }
@@ -284,7 +290,7 @@ public final class Credentials implements AutoCloseable {
     }
   }
 
-  /** For the JDK's own clients. */
+  /** Returns a context for clients that use the JDK's TLS API. */
   public SSLContext sslContext() {
     try {
       SSLContext context = SSLContext.getInstance(PROTOCOL);

@@ -23,7 +23,7 @@ import javax.net.ssl.TrustManagerFactory;
 public final class Pem {
   private Pem() {}
 
-  /** At least one. */
+  /** Returns the certificates in the file, which must contain at least one. */
   public static List<X509Certificate> certificates(Path file) throws IOException {
     try {
       List<X509Certificate> found = List.of(CertificateUtils.getX509Certificates(read(file)));
@@ -36,7 +36,10 @@ public final class Pem {
     throw new IOException(file + ": expected certificates in PEM, found none");
   }
 
-  /** TLS for a client without a certificate, which trusts the authorities in the file. */
+  /**
+   * Returns a TLS context for a client that has no certificate and trusts the authorities in the
+   * file.
+   */
   public static SSLContext trusting(Path file) throws IOException {
     try {
       KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -74,7 +77,10 @@ public final class Pem {
     }
   }
 
-  /** Whether a file could not be read for lack of permission, so that a new one would not help. */
+  /**
+   * Returns whether a file could not be read for lack of permission, in which case replacing its
+   * content would not help.
+   */
   public static boolean isDenied(IOException failure) {
     return failure.getCause() instanceof AccessDeniedException;
   }

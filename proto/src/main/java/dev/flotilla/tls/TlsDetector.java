@@ -36,12 +36,12 @@ public final class TlsDetector extends OptionalSslHandler {
     return null;
   }
 
-  /** Whether a port with TLS got plain text. */
+  /** Returns whether the connection sent plain text to a TLS port. */
   public static boolean isPlainText(Channel connection) {
     return connection.hasAttr(PLAIN_TEXT);
   }
 
-  /** Null when the connection is not encrypted. */
+  /** Returns the connection's TLS session, or null if the connection is not encrypted. */
   public static @Nullable SSLSession session(Channel connection) {
     // Called for each request; connections without TLS need not search their pipeline.
     SslHandler tls =

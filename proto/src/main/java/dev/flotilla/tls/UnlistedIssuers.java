@@ -7,9 +7,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Delegates to another trust manager, but lists no authorities in the handshake (RFC 8446, 4.2.4).
- * BoringSSL reads that list once. After a change of authority, clients that choose their
- * certificate by it would send none.
+ * A trust manager that delegates to another one, but advertises no certificate authorities in the
+ * handshake (RFC 8446, 4.2.4). BoringSSL reads that list only once, so after a CA rotation, clients
+ * that select their certificate by the stale list would send none.
  */
 final class UnlistedIssuers extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager trust;

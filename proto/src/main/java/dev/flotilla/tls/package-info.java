@@ -1,6 +1,6 @@
 /**
- * TLS between the processes of a cluster: reloadable certificates and keys, and certificate
- * identities. Authorization does not belong here.
+ * Mutual TLS between the processes of a cluster: reloadable certificates and keys, and the
+ * identities in certificates. Authorization is handled elsewhere.
  */
 @NullMarked
 package dev.flotilla.tls;

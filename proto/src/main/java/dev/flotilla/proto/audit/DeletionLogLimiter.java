@@ -20,7 +20,7 @@ public final class DeletionLogLimiter {
   static final int BURST = 20;
   static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Further callers share one bucket per operation. */
+  /** The number of buckets beyond which additional callers share one bucket per operation. */
   static final int MAX_BUCKETS = 32;
 
   private record Source(String caller, String operation) {}
@@ -32,6 +32,8 @@ public final class DeletionLogLimiter {
   private long windowStartNanos;
 
   /**
+   * Creates a limiter.
+   *
    * @param log receives the records under this object's lock, so it must not block
    */
   public DeletionLogLimiter(LongSupplier nanoTime, Consumer<MassDeletion> log) {
@@ -51,14 +53,17 @@ public final class DeletionLogLimiter {
     buckets.computeIfAbsent(source, unused -> new Bucket()).add(deletion);
   }
 
-  /** Logs the summaries if the minute is over. Call it every few seconds. */
+  /**
+   * Logs the summaries if the one-minute window has ended. This method should be called every few
+   * seconds.
+   */
   public synchronized void flushIfDue() {
     if (nanoTime.getAsLong() - windowStartNanos >= WINDOW_NANOS) {
       flush();
     }
   }
 
-  /** Logs the summaries, and starts a new minute. */
+  /** Logs the summaries and starts a new window. */
   public synchronized void flush() {
     windowStartNanos = nanoTime.getAsLong();
     for (Map<Source, Bucket> buckets : List.of(databases, prefixes)) {
@@ -71,7 +76,7 @@ public final class DeletionLogLimiter {
     private int tokens = BURST;
     private MassDeletion.@Nullable Builder summary;
 
-    /** The common prefix of this minute's deletions; null until there is one. */
+    /** The common key prefix of the current window's deletions, or null if there were none. */
     private @Nullable ByteString commonPrefix;
 
     private int shortestKeyBytes;
@@ -91,9 +96,10 @@ public final class DeletionLogLimiter {
     }
 
     /**
-     * Notes the key, and returns whether it is shorter than this minute's others or lacks their
-     * common prefix. Such a deletion is probably not routine. Both lengths only shrink, which
-     * bounds the extra records.
+     * Records the key, and returns whether it is the window's first, is shorter than the earlier
+     * ones, or lacks their common prefix. Such a deletion is probably not routine, so it bypasses
+     * the rate limit. The shortest length and the common prefix can only shrink, which bounds the
+     * number of extra records.
      */
     private boolean widensScope(ByteString key) {
       ByteString before = commonPrefix;

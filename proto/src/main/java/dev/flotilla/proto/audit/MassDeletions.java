@@ -7,7 +7,10 @@ import dev.flotilla.range.KeyInterval;
 import java.time.Instant;
 import java.util.Objects;
 
-/** Creates and describes the audit records of mass deletions. */
+/**
+ * Creates and formats the audit records of mass deletions, such as FLUSHDB and deletes by prefix or
+ * range.
+ */
 public final class MassDeletions {
   /** The event's name in audit logs. */
   public static final String EVENT = "mass-deletion";
@@ -16,12 +19,15 @@ public final class MassDeletions {
 
   private MassDeletions() {}
 
-  /** The record of a delete of the sharded keys with a prefix. */
+  /** Returns the record for a deletion of the sharded keys that have a prefix. */
   public static MassDeletion.Builder ofPrefix(KeyInterval keys) {
     return of(isEverything(keys) ? "a delete of all sharded keys" : "a delete by prefix", keys);
   }
 
-  /** The record of a range delete in one of etcd's keyspaces. */
+  /**
+   * Returns the record for a range delete in an etcd keyspace (the keys that one group serves over
+   * the etcd API).
+   */
   public static MassDeletion.Builder ofRange(String keyspace, KeyInterval keys) {
     String operation = isEverything(keys) ? "a delete of all keys" : "a range delete";
     return of(operation + " in the keyspace " + keyspace, keys);
@@ -48,14 +54,15 @@ public final class MassDeletions {
   }
 
   /**
-   * The time to record for a deletion that starts now. A restore includes the whole millisecond
-   * that it is given, in which the first key may already be deleted.
+   * Returns the timestamp to record for a deletion that starts now, to which a point-in-time
+   * restore can safely return. A restore includes the whole given millisecond, and the first key
+   * may be deleted within the current one.
    */
   public static long restorePoint(long nowMillis) {
     return nowMillis - 1;
   }
 
-  /** The sentence for an audit log. */
+  /** Describes a deletion for the audit log. */
   public static String describe(MassDeletion deletion) {
     String text = deletion.getCaller() + " began " + deletion.getOperation() + keys(deletion);
     return deletion.getRepeats() == 0
@@ -67,7 +74,10 @@ public final class MassDeletions {
             + Instant.ofEpochMilli(deletion.getLastMillis());
   }
 
-  /** The sentence for observers of the cluster, who may lack the right to read the keys' names. */
+  /**
+   * Describes a deletion without key names, for users who may observe the cluster but not read the
+   * keys.
+   */
   public static String describeWithoutKeys(MassDeletion deletion) {
     return describe(deletion.toBuilder().clearKey().build());
   }

@@ -1,4 +1,7 @@
-/** The audit records of mass deletions, which balancers, nodes and clients share. */
+/**
+ * Audit logging of mass deletions, such as FLUSHDB and deletes by prefix. Balancers, nodes and
+ * clients share these records.
+ */
 @NullMarked
 package dev.flotilla.proto.audit;
 

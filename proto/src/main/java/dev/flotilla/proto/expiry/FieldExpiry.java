@@ -8,18 +8,22 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of a hash whose fields have deadlines, from level 7 on. It begins the key's value, so
- * nodes can expire, index and restore the key without reading its pages.
+ * The header of a Redis hash whose fields have expiry deadlines. The header precedes the root of
+ * the hash's B+tree in the key's value, so nodes can expire, index and restore the key without
+ * reading the tree's pages. It requires feature level 7 (the cluster-wide version that enables new
+ * formats).
  *
- * <p>It is stored as 0x02, its length, and the components in eight bytes each. Times are
- * milliseconds of the group's clock, and 0 means none.
+ * <p>The encoding is the byte 0x02, a length byte, and the components as eight bytes each. Times
+ * are milliseconds on the group's clock, or 0 if there is none.
  *
- * @param keyExpiresAt the key's own expiry, which the group fills in at each write
- * @param emptyAt the last deadline, if all fields have one. The key ends then at the latest
- * @param nextAt the first deadline above the watermark
- * @param watermark a field has expired exactly if its deadline is at or below this time. It is 0
- *     while no expired field is stored
- * @param shift what restores have added to the deadlines in the pages
+ * @param keyExpiresAt the expiry time of the key itself, which the group fills in on each write
+ * @param emptyAt the latest field deadline if all fields have one. The key expires no later than
+ *     this
+ * @param nextAt the earliest field deadline above the watermark
+ * @param watermark the time up to which fields have expired: a field is expired if and only if its
+ *     deadline is at or below the watermark. It is 0 while no expired field is stored
+ * @param shift the total time by which restores from backups have postponed the deadlines stored in
+ *     the pages
  * @param expiredFields the number of expired fields that are still stored
  */
 public record FieldExpiry(
@@ -31,7 +35,10 @@ public record FieldExpiry(
 
   public static final int BYTES = 2 + COMPONENT_BYTES;
 
-  /** No root is this large. Nodes can therefore replace larger values without reading them. */
+  /**
+   * An exclusive upper bound of a root's size. Larger values cannot have this header, so nodes can
+   * replace them without reading them.
+   */
   public static final int ROOT_LIMIT_BYTES = 32 << 10;
 
   /** Returns the header of a key's value, or null if the value has no valid one. */
@@ -50,12 +57,18 @@ public record FieldExpiry(
     return header.isInRange() ? header : null;
   }
 
-  /** Keeps the sums of a restore far from overflow, whatever a client has written. */
+  /**
+   * Returns whether the components are small enough that a restore cannot overflow them, whatever a
+   * client has written.
+   */
   private boolean isInRange() {
     return keyExpiresAt >= 0 && (emptyAt | nextAt | watermark | shift | expiredFields) >>> 62 == 0;
   }
 
-  /** Returns a key's own expiry, given the time at which its group says that the key ends. */
+  /**
+   * Returns the expiry time of the key itself, given the effective expiry time that its group
+   * reports.
+   */
   public static long keyExpiryOf(ValueType type, ByteString value, long endsAtMillis) {
     FieldExpiry header = endsAtMillis == 0 ? null : of(type, value);
     return header == null ? endsAtMillis : header.keyExpiresAt;
@@ -74,7 +87,7 @@ public record FieldExpiry(
         .array();
   }
 
-  /** Returns a value with this header in place of its own. */
+  /** Returns a copy of the value with its header replaced by this one. */
   public ByteString replaceIn(ByteString value) {
     byte[] bytes = value.toByteArray();
     System.arraycopy(encode(), 0, bytes, 0, BYTES);
@@ -97,12 +110,17 @@ public record FieldExpiry(
         expiredFields);
   }
 
-  /** When the key ends, by its own expiry or with its last field. */
+  /**
+   * Returns when the key expires, either by its own TTL or with its last field, or 0 if it never
+   * does.
+   */
   public long endsAt() {
     return keyExpiresAt == 0 || (emptyAt != 0 && emptyAt < keyExpiresAt) ? emptyAt : keyExpiresAt;
   }
 
-  /** When a balancer has fields to remove; 0 if the whole key ends first. */
+  /**
+   * Returns when a balancer next has expired fields to remove, or 0 if the whole key expires first.
+   */
   public long dueAt() {
     long due = watermark != 0 ? watermark : nextAt;
     return endsAt() != 0 && endsAt() <= due ? 0 : due;

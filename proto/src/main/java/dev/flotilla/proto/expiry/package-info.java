@@ -1,4 +1,4 @@
-/** What nodes and balancers both know of hash fields that expire. */
+/** Per-field expiry (TTL) of Redis hashes: the definitions that nodes and balancers share. */
 @NullMarked
 package dev.flotilla.proto.expiry;
 

@@ -1,4 +1,7 @@
-/** The levels that gate new commands and formats during an upgrade. */
+/**
+ * Feature levels for rolling upgrades: cluster-wide versions that enable new commands and formats,
+ * like etcd's cluster version.
+ */
 @NullMarked
 package dev.flotilla.proto.level;
 

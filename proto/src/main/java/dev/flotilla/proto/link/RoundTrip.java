@@ -3,35 +3,42 @@ package dev.flotilla.proto.link;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The shortest round trip of one connection in the last 30 seconds. Queues and pauses only add to a
- * round trip, so the shortest tells the distance. Time alone forgets nothing: a quiet connection
- * keeps its last six samples, so that one slow answer after a rest does not count as distance.
+ * A windowed minimum filter for the round-trip time of one connection over the last 30 seconds.
+ * Queueing and pauses only add to a round trip, so the minimum estimates the propagation delay.
+ * Samples are displaced only by newer samples: an idle connection keeps its last six, so that one
+ * slow response after a pause is not mistaken for a long-distance link.
  *
- * <p>Only waits that serve speed may follow it. One thread adds samples, and any may read.
+ * <p>The estimate may tune only waits that affect performance, not correctness. One thread adds
+ * samples, and any thread may read.
  */
 public final class RoundTrip {
-  /** Shorter round trips are those of one data centre, for which all fixed waits allow. */
+  /**
+   * Round trips below this limit are within one data center, which all fixed timeouts allow for.
+   */
   public static final long NEAR_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Smaller differences between two nodes are no reason to prefer one. */
+  /** The minimum difference in round-trip time for preferring one node to another. */
   public static final long NEARER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** No link on earth is longer, so anything above is a fault that must not prolong waits. */
+  /**
+   * The maximum plausible round trip of a terrestrial link. Anything longer is a fault, and must
+   * not extend timeouts.
+   */
   public static final long MAX_DISTANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** A sample for each such period keeps the figure current. */
+  /** The length of one period of the window. One sample per period keeps the estimate current. */
   public static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final int PERIODS = 6;
 
-  /** The shortest sample of each period that had one; 0 = unused. */
+  /** The minimum sample of each period that had samples, or 0 for an unused entry. */
   private final long[] shortest = new long[PERIODS];
 
   private int current;
   private long periodStartNanos;
   private volatile long nanos;
 
-  /** Takes the time that an answer took. It may include work and waiting at either end. */
+  /** Adds a measured response time, which may include processing and queueing at either end. */
   public void add(long nowNanos, long tookNanos) {
     long sample = Math.max(1, tookNanos);
     if (nanos == 0 || nowNanos - periodStartNanos >= PERIOD_NANOS) {
@@ -48,17 +55,20 @@ public final class RoundTrip {
     nanos = least;
   }
 
-  /** 0 before the first sample. */
+  /** Returns the minimum round-trip time, or 0 before the first sample. */
   public long nanos() {
     return nanos;
   }
 
-  /** The {@link #distance} of this connection. */
+  /** Returns the {@link #distance} of this connection. */
   public long distanceNanos() {
     return distance(nanos);
   }
 
-  /** What a wait adds for each such round trip: nothing within a data centre, or while unknown. */
+  /**
+   * Returns the time to add to a timeout for each round trip on a link. The result is 0 within a
+   * data center, or if the round-trip time is unknown.
+   */
   public static long distance(long roundTripNanos) {
     return roundTripNanos < NEAR_NANOS ? 0 : Math.min(roundTripNanos, MAX_DISTANCE_NANOS);
   }

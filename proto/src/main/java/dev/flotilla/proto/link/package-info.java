@@ -1,4 +1,7 @@
-/** What a process has measured of its links. It knows no socket, so the simulator can use it. */
+/**
+ * Round-trip time estimation for network connections. The package does no I/O, so the simulator can
+ * use it.
+ */
 @NullMarked
 package dev.flotilla.proto.link;
 

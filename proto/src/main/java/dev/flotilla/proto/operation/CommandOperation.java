@@ -13,7 +13,12 @@ import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The operations of a {@link Command}. */
+/**
+ * The metadata of each operation that a {@link Command} can carry: its key, required permissions,
+ * size and feature level (the cluster-wide version that it needs). Sizes include parts, which are
+ * the sub-records of a key, such as the pages of a collection. The constants from {@code PREPARE}
+ * to {@code ABORT} are the steps of two-phase commit.
+ */
 public enum CommandOperation implements Operation<Command> {
   PUT("put", Levels.V0_1, true) {
     @Override
@@ -101,7 +106,7 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     boolean revealsState(Command command) {
-      return true; // the sum
+      return true; // The result contains the counter's new value.
     }
 
     @Override
@@ -163,7 +168,8 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      // In the log, an older replica would count the whole value against the answer's limit.
+      // An older replica would count the whole value against the response limit when applying the
+      // entry.
       return command.getRead().getMaxStringBytes() != 0 ? Levels.V0_5 : super.level(command);
     }
 
@@ -222,14 +228,17 @@ public enum CommandOperation implements Operation<Command> {
 
   ABORT("abort", Levels.V0_4, false),
 
-  /** A client sends it as a probe: it changes no key, and proves that the group accepts writes. */
+  /**
+   * Advances the replicated clock. Clients send a tick as a probe, because it changes no key and
+   * proves that the group accepts writes.
+   */
   TICK("probe", Levels.V0_1, false),
 
   ASSIGN_SLOTS("assign_slots", Levels.V0_1, false),
 
   RAISE_VALUE_LIMIT("raise_value_limit", Levels.V0_5, false),
 
-  /** None, or one of a later version. */
+  /** A missing operation, or an operation of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
   private final String text;
@@ -264,7 +273,10 @@ public enum CommandOperation implements Operation<Command> {
     };
   }
 
-  /** The level of an encoded command; 0 for one that every release refuses. */
+  /**
+   * Returns the feature level that an encoded command needs, or 0 if every release rejects the
+   * command.
+   */
   public static int levelOf(ByteString bytes) {
     try {
       Command command = Command.parseFrom(bytes);
@@ -294,7 +306,7 @@ public enum CommandOperation implements Operation<Command> {
     List<Command> inner = inner(command);
     for (int i = 0; i < inner.size(); i++) {
       CommandOperation operation = of(inner.get(i));
-      // Every version skips or refuses the others.
+      // Every version skips or rejects any other nested operation.
       if (operation.fitsTransaction()) {
         needed = Math.max(needed, operation.level(inner.get(i)));
       }
@@ -312,32 +324,41 @@ public enum CommandOperation implements Operation<Command> {
     return ByteString.EMPTY;
   }
 
-  /** What the key must be like for the write to take effect. Without a test, it always does. */
+  /**
+   * Returns the precondition on the key. The default instance means that the operation is
+   * unconditional.
+   */
   public Condition condition(Command command) {
     return Condition.getDefaultInstance();
   }
 
-  /** Whether it creates its key if that is absent. */
+  /** Returns whether the operation creates its key if the key is absent. */
   public boolean createsKey() {
     return false;
   }
 
-  /** Whether the command asks for the key's value in its result. */
+  /** Returns whether the command requests the key's value in its result. */
   public boolean returnsValue(Command command) {
     return false;
   }
 
-  /** Whether it may be a write of a batch. Values would make a batch's stored answer large. */
+  /**
+   * Returns whether the command is allowed in a batch. Commands that return values are not, because
+   * the batch's response is stored for retries and must stay small.
+   */
   public final boolean fitsBatch(Command command) {
     return onKey && !returnsValue(command);
   }
 
-  /** Whether it may be an operation of a transaction. */
+  /** Returns whether the operation is allowed in a transaction. */
   public final boolean fitsTransaction() {
     return onKey || onlyReads();
   }
 
-  /** Whether it names one key and never changes it. It exists only in a transaction. */
+  /**
+   * Returns whether the operation reads one key without changing it. Such operations occur only in
+   * transactions.
+   */
   public final boolean onlyReads() {
     return this == CHECK || this == READ;
   }
@@ -346,12 +367,15 @@ public enum CommandOperation implements Operation<Command> {
     return this == TOUCH;
   }
 
-  /** The operations that a batch or a step of a transaction carries. */
+  /** Returns the operations nested in a batch or in a transaction step. */
   public List<Command> inner(Command command) {
     return List.of();
   }
 
-  /** A write also reads its key if its result reveals the key's state. */
+  /**
+   * Returns the keys that the command accesses. A write also counts as a read if its result reveals
+   * the key's state.
+   */
   @Override
   public List<KeyUse> uses(Command command) {
     return fitsTransaction()
@@ -360,7 +384,7 @@ public enum CommandOperation implements Operation<Command> {
         : usesOfAll(inner(command));
   }
 
-  /** The keys that the caller of all these operations needs rights for. */
+  /** Returns the key accesses for which the caller of these operations needs permissions. */
   public static List<KeyUse> usesOfAll(List<Command> commands) {
     List<KeyUse> uses = new ArrayList<>();
     for (Command command : commands) {
@@ -374,17 +398,17 @@ public enum CommandOperation implements Operation<Command> {
         || condition(command).getTestCase() != Condition.TestCase.TEST_NOT_SET;
   }
 
-  /** The size of the value that the command carries. */
+  /** Returns the size of the value that the command carries. */
   public int valueBytes(Command command) {
     return 0;
   }
 
-  /** What the parts that it edits or asks for add to its size. */
+  /** Returns the size charged for the parts that the command edits or requests. */
   int partBytes(Command command) {
     return 0;
   }
 
-  /** What an edit adds to the size of its put. */
+  /** Returns the size that an edit adds to its put. */
   public static int bytesOf(PartEdit edit) {
     int bytes = TxnLimits.PART_OVERHEAD_BYTES + edit.getContent().size();
     for (Splice splice : edit.getSplicesList()) {
@@ -393,7 +417,9 @@ public enum CommandOperation implements Operation<Command> {
     return bytes;
   }
 
-  /** The size of its keys, values and parts. */
+  /**
+   * Returns the total size of the command's keys, values, parts and note (a payload for watchers).
+   */
   public int bytes(Command command) {
     return key(command).size()
         + valueBytes(command)
@@ -402,7 +428,7 @@ public enum CommandOperation implements Operation<Command> {
         + bytesOfAll(inner(command));
   }
 
-  /** The size of the keys and values of all these operations. */
+  /** Returns the total size of the given operations. */
   public static int bytesOfAll(List<Command> commands) {
     int bytes = 0;
     for (int i = 0; i < commands.size(); i++) {
@@ -412,8 +438,8 @@ public enum CommandOperation implements Operation<Command> {
   }
 
   /**
-   * What it takes from a budget of bytes in flight. Commands that hold only a key take nothing,
-   * because their number limits them well enough.
+   * Returns the size charged against a limit of bytes in flight. Commands that carry only a key are
+   * not charged, because the limit on their number suffices.
    */
   public int budgetBytes(Command command) {
     return bytesOfAll(inner(command));

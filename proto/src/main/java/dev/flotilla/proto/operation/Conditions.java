@@ -10,12 +10,15 @@ public final class Conditions {
 
   private Conditions() {}
 
-  /** The key is present with exactly this revision. */
+  /** Returns the condition that the key exists with exactly this revision. */
   public static Condition revisionIs(long revision) {
     return Condition.newBuilder().setRevisionIs(revision).build();
   }
 
-  /** The key's value or expiry last changed at this revision. 0 = the key is absent. */
+  /**
+   * Returns the condition that the key's value or expiry last changed at this revision. Revision 0
+   * requires that the key is absent.
+   */
   public static Condition changeRevisionIs(long changeRevision) {
     return Condition.newBuilder().setChangeRevisionIs(changeRevision).build();
   }

@@ -5,11 +5,12 @@ import dev.flotilla.proto.kv.v1.Add;
 import java.util.OptionalLong;
 
 /**
- * Counter values: signed 64-bit integers as decimal text. Replicas apply these rules, so a change
- * needs a new level.
+ * Parses, formats and adds counter values, which are signed 64-bit integers stored as decimal text.
+ * All replicas must apply the same rules, so any change needs a new feature level (the cluster-wide
+ * format version).
  */
 public final class DecimalCounter {
-  /** Length of {@link Long#MIN_VALUE}, the longest. */
+  /** The length of the longest value, {@link Long#MIN_VALUE}. */
   public static final int MAX_BYTES = 20;
 
   private static final int MAX_DIGITS = 19;
@@ -21,8 +22,8 @@ public final class DecimalCounter {
   }
 
   /**
-   * Accepts an optional minus and digits only: no blanks, no plus, no line end. Empty when the
-   * value is anything else or out of range.
+   * Parses an optional minus sign followed by digits, without spaces, plus sign or line ending.
+   * Returns empty if the value is anything else or is out of range.
    */
   public static OptionalLong parse(ByteString value) {
     boolean negative = !value.isEmpty() && value.byteAt(0) == '-';
@@ -46,7 +47,7 @@ public final class DecimalCounter {
     return OptionalLong.of(negative ? number : -number);
   }
 
-  /** Empty when the sum is outside 64 bits, or outside the bounds of the add. */
+  /** Returns the sum, or empty if it overflows 64 bits or violates the operation's bounds. */
   public static OptionalLong sum(long before, Add add) {
     long sum = before + add.getDelta();
     boolean overflow = ((before ^ sum) & (add.getDelta() ^ sum)) < 0;

@@ -2,5 +2,8 @@ package dev.flotilla.proto.operation;
 
 import dev.flotilla.range.KeyInterval;
 
-/** Keys that an operation reads, writes or both, as far as rights go. */
+/**
+ * A range of keys that an operation accesses, and whether it needs read permission, write
+ * permission or both.
+ */
 public record KeyUse(KeyInterval keys, boolean reads, boolean writes) {}

@@ -4,28 +4,37 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 
 /**
- * What is known about an operation without executing it. A method that takes a message expects one
- * of this operation.
+ * The metadata of a command or query operation, which is available without executing it. Every
+ * method that takes a message requires a message with this operation.
  *
- * @param <M> the message that carries it
+ * @param <M> the type of message that carries the operation
  */
 public sealed interface Operation<M> permits CommandOperation, QueryOperation {
-  /** The tag value in metrics, and the name in the audit log. */
+  /** Returns the operation's name in metrics and in the audit log. */
   String text();
 
-  /** Whether it acts on one key. It is then routed by that key, and follows it to another group. */
+  /**
+   * Returns whether the operation is routed by a single key, and therefore follows that key when
+   * its slot migrates to another group.
+   */
   boolean isOnKey();
 
-  /** Empty unless it names one key. */
+  /** Returns the operation's key, or an empty key if it does not have exactly one. */
   ByteString key(M message);
 
-  /** The keys that the caller needs rights for. */
+  /** Returns the key accesses for which the caller needs permissions. */
   List<KeyUse> uses(M message);
 
-  /** The level that the cluster must have reached: an older replica would skip it and diverge. */
+  /**
+   * Returns the feature level (the cluster-wide version that enables new formats) that the
+   * operation requires. An older replica would skip the operation and diverge.
+   */
   int level();
 
-  /** The same for one message, whose fields may be younger than its operation. */
+  /**
+   * Returns the feature level that a specific message requires. Some fields were introduced later
+   * than their operation.
+   */
   default int level(M message) {
     return level();
   }

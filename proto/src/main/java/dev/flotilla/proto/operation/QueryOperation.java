@@ -7,7 +7,10 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
-/** The operations of a {@link Query}. */
+/**
+ * The metadata of each operation that a {@link Query} can carry: its name, the keys that it reads,
+ * and its feature level (the cluster-wide version that it needs).
+ */
 public enum QueryOperation implements Operation<Query> {
   GET("get", Levels.V0_1, true) {
     @Override
@@ -43,6 +46,7 @@ public enum QueryOperation implements Operation<Query> {
 
   STATE("state", Levels.V0_1, false),
 
+  /** Evaluates one group's part of a read-only transaction. */
   SNAPSHOT("snapshot", Levels.V0_4, false) {
     @Override
     public List<KeyUse> uses(Query query) {
@@ -53,6 +57,7 @@ public enum QueryOperation implements Operation<Query> {
     }
   },
 
+  /** Lists the locks and commit decisions of unfinished transactions. */
   UNFINISHED("unfinished", Levels.V0_4, false),
 
   SIZES("sizes", Levels.V0_5, false) {
@@ -64,9 +69,10 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   COUNT("count", Levels.V0_6, false),
+  /** Lists the Redis hashes that have expired fields to remove. */
   DUE_KEYS("due_keys", Levels.V0_6, false),
 
-  /** None, or one of a later version. */
+  /** A missing operation, or an operation of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
   private final String text;
@@ -119,17 +125,20 @@ public enum QueryOperation implements Operation<Query> {
     return List.of(new KeyUse(keys(query), true, false));
   }
 
-  /** Of an operation on one key: the size of the largest value that its answer may have. */
+  /** Returns the size of the largest value that a single-key query may return. */
   public int maxValueBytes(Query query) {
     return 0;
   }
 
-  /** The same query with another {@link #maxValueBytes}, if it has such a limit. */
+  /**
+   * Returns the query with a different {@link #maxValueBytes}, or unchanged if it has no such
+   * limit.
+   */
   public Query withMaxValueBytes(Query query, int bytes) {
     return query;
   }
 
-  /** The keys that its answer may tell about: all, unless the operation names fewer. */
+  /** Returns the keys that the response may reveal, which by default are all keys. */
   KeyInterval keys(Query query) {
     return KeyInterval.ALL;
   }

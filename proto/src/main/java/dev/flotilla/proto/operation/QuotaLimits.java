@@ -4,20 +4,29 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Status;
 
-/** The limits of quotas, and the result with which a group refuses a write for one. */
+/**
+ * The limits of storage quotas on key prefixes, and the error result with which a group rejects a
+ * write because a quota is full.
+ */
 public final class QuotaLimits {
   public static final int MAX_QUOTAS = 256;
 
-  /** A refusal names the whole prefix, and a session keeps only short messages. */
+  /**
+   * The maximum length of a prefix. The error message contains the whole prefix, and only short
+   * messages can be stored for deduplicating retries.
+   */
   public static final int MAX_PREFIX_BYTES = 128;
 
-  // Sessions store the message, and balancers read it, so it is a format.
+  // The message must not change, because replicas store it and balancers parse it.
   private static final String BEFORE_PREFIX = "the quota on '";
   private static final String AFTER_PREFIX = "' is full";
 
   private QuotaLimits() {}
 
-  /** A prefix is shown in messages, tables and the labels of metrics, so it is plain text. */
+  /**
+   * Returns whether the prefix is short, plain text. Prefixes appear in messages, tables and metric
+   * labels.
+   */
   public static boolean isValidPrefix(ByteString prefix) {
     return prefix.size() <= MAX_PREFIX_BYTES
         && prefix.isValidUtf8()
@@ -41,7 +50,7 @@ public final class QuotaLimits {
     return BEFORE_PREFIX + prefix.toStringUtf8() + AFTER_PREFIX;
   }
 
-  /** The prefix that the message of a refusal names. */
+  /** Extracts the quota's prefix from the error message. */
   public static ByteString prefixIn(String reason) {
     return ByteString.copyFromUtf8(
         reason.substring(BEFORE_PREFIX.length(), reason.length() - AFTER_PREFIX.length()));

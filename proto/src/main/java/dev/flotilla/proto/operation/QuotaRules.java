@@ -4,23 +4,27 @@ import dev.flotilla.proto.kv.v1.QuotaGrowth;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 
-/** The rules of quotas that groups, balancers and the control plane must apply alike. */
+/**
+ * The rules of storage quotas that groups, balancers and the control plane must apply identically.
+ * A measure is a way of counting usage: release 0.5's legacy sizes, exact sizes, or exact sizes of
+ * volatile keys (keys with a TTL). A quota is overfull when its usage reaches 1.5 times its limit.
+ */
 public final class QuotaRules {
   private QuotaRules() {}
 
-  /** The count that the limit applies to. */
+  /** Returns the measure to which the quota's limit applies. */
   public static QuotaMeasure enforcedMeasure(QuotaRule rule) {
     return rule.getExactSizes()
         ? QuotaMeasure.QUOTA_MEASURE_EXACT
         : QuotaMeasure.QUOTA_MEASURE_LEGACY;
   }
 
-  /** The count of the keys that may be evicted, which is the unit of eviction goals. */
+  /** Returns the measure that covers the evictable keys, in which eviction goals are expressed. */
   public static QuotaMeasure evictableMeasure(QuotaRule rule) {
     return rule.getOnlyVolatile() ? QuotaMeasure.QUOTA_MEASURE_VOLATILE : enforcedMeasure(rule);
   }
 
-  /** The sum of two changes under the same quota. */
+  /** Returns the sum of two changes under the same quota. */
   public static QuotaGrowth sum(QuotaGrowth one, QuotaGrowth other) {
     return one.toBuilder()
         .setOverfull(one.getOverfull() || other.getOverfull())
@@ -35,8 +39,8 @@ public final class QuotaRules {
   }
 
   /**
-   * Whether at most the names of keys grow. Queues take jobs by renaming keys, and the limit on a
-   * name's length bounds that growth, so even an overfull quota accepts it.
+   * Returns whether nothing grows except possibly key names. Even an overfull quota accepts such
+   * growth, because job queues dequeue by renaming keys, and the maximum key length bounds it.
    */
   public static boolean onlyRenames(QuotaGrowth growth) {
     return growth.getKeys() <= 0 && growth.getContentBytes() <= 0;

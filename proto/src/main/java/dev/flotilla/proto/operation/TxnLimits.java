@@ -2,75 +2,109 @@ package dev.flotilla.proto.operation;
 
 import dev.flotilla.proto.level.Levels;
 
-/** The limits of transactions. Replicas enforce them, so a change needs a new level. */
+/**
+ * The limits of transactions. Replicas enforce the limits, so any change needs a new feature level
+ * (the cluster-wide format version).
+ *
+ * <p>A <i>step</i> is one message of the two-phase commit. A <i>large transaction</i> does not fit
+ * into one log entry, and uses many steps. A <i>part</i> is a sub-record of a key, such as a page
+ * of a collection. The client's <i>session</i> stores a transaction's response to deduplicate
+ * retries.
+ */
 public final class TxnLimits {
-  /** The operations of a transaction that a user sends. */
+  /** The maximum number of operations in a transaction that a user sends. */
   public static final int MAX_PUBLIC_OPS = 1_000;
 
-  /** The operations of a transaction whose session keeps all results. */
+  /**
+   * The maximum number of operations in a transaction whose results are all stored in the session.
+   */
   public static final int MAX_KEPT_RESULTS = 1_024;
 
-  /** The operations of any transaction. */
+  /** The maximum number of operations in any transaction. */
   public static final int MAX_OPS = 16_384;
 
   /**
-   * The keys and values that a transaction carries, and the values that it returns. That is room
-   * for the largest value, and for the keys, notes and pages that are written with it.
+   * The maximum size of the keys and values that a transaction carries, and of the values that it
+   * returns. The limit allows for the largest value plus the keys, notes and pages written with it.
    */
   public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
 
-  /** The same below level 6, and for every step that does not say that it is large. */
+  /**
+   * The limit that replaces {@link #MAX_BYTES} below feature level 6, and for every step that does
+   * not request the higher limit.
+   */
   public static final int EARLIER_MAX_BYTES = 4 << 20;
 
-  /** The values that a transaction returns if its session keeps them. */
+  /** The maximum size of the returned values if they are stored in the session. */
   public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
 
-  /** The edits and the parts that reads ask for, of one transaction in one group. */
+  /** The maximum number of part edits and part reads of one transaction in one group. */
   public static final int MAX_PARTS = 65_536;
 
   /**
-   * What each edit of a part, each splice and each part that a read asks for counts towards {@link
-   * #MAX_BYTES}, besides its content. It covers their encoding.
+   * The encoding overhead that each part edit, splice and part read counts towards {@link
+   * #MAX_BYTES}, in addition to its content.
    */
   public static final int PART_OVERHEAD_BYTES = 20;
 
   /**
-   * The stored values and parts that a transaction's new expiries and splices make one group write
-   * again. A replica holds them in memory at once, although the command is small.
+   * The maximum size of the stored values and parts that one group must rewrite for a transaction's
+   * expiry changes and splices. A replica holds them all in memory, even though the command is
+   * small.
    */
   public static final int MAX_REWRITTEN_BYTES = 32 << 20;
 
-  /** The latest expiry that a command may name. */
+  /** The latest expiry time that a command may specify. */
   public static final long MAX_EXPIRES_AT_MILLIS = 1L << 62;
 
-  /** An encoded step or its answer: {@link #MAX_BYTES}, and 96 bytes around each operation. */
+  /**
+   * The maximum size of an encoded step or its response: {@link #MAX_BYTES} plus 96 bytes of
+   * overhead per operation.
+   */
   public static final int MAX_STEP_BYTES = MAX_BYTES + 96 * MAX_OPS;
 
-  /** A group refuses a Prepare that would lock more keys than this in all. */
+  /**
+   * The maximum total number of locked keys in a group. A Prepare that would exceed it is rejected.
+   */
   public static final int MAX_LOCKED_KEYS = 65_536;
 
-  /** The attempts of one Forget, and the entries of a page of locks and decisions. */
+  /**
+   * The maximum number of commit decisions that one Forget step deletes, and of entries in a page
+   * of locks and decisions.
+   */
   public static final int MAX_ATTEMPTS = 1_000;
 
-  /** Keeps a fence far from overflow. */
+  /**
+   * The maximum ballot (the number that orders transactions by age, oldest first). A retry must
+   * exceed the highest aborted ballot, so the limit is far from overflow.
+   */
   public static final long MAX_BALLOT = 1L << 62;
 
-  /** The ballot of all large transactions. An ordinary one that meets it releases its locks. */
+  /**
+   * The ballot of all large transactions. Because it is the lowest, an ordinary transaction
+   * releases its locks on a conflict.
+   */
   public static final long LARGE_BALLOT = 1;
 
-  /** Of the note of one write. */
+  /** The maximum size of a note, which is an opaque payload that a write passes on to watchers. */
   public static final int MAX_NOTE_BYTES = 64 << 10;
 
-  /** The keys or pages that one step of a large transaction handles. */
+  /** The maximum number of keys or pages in one step of a large transaction. */
   public static final int MAX_LARGE_STEP_RECORDS = 1_024;
 
-  /** A step with so many records delays other clients noticeably, so such steps are paced. */
+  /**
+   * The number of records from which a step delays other clients noticeably, and is therefore
+   * throttled.
+   */
   public static final int HEAVY_STEP_RECORDS = 100;
 
-  /** A step of a large transaction ends after this many bytes, or has a single larger record. */
+  /**
+   * The maximum size of a step of a large transaction, unless it consists of a single larger
+   * record.
+   */
   public static final int LARGE_STEP_BYTES = 1 << 20;
 
-  /** The refusal of a transaction that exceeds {@link #MAX_REWRITTEN_BYTES}. */
+  /** The error message for a transaction that exceeds {@link #MAX_REWRITTEN_BYTES}. */
   public static final String REWRITES_TOO_MUCH =
       "a transaction gives a new expiry to, or edits, up to "
           + MAX_REWRITTEN_BYTES
@@ -78,12 +112,15 @@ public final class TxnLimits {
 
   private TxnLimits() {}
 
-  /** {@link #MAX_BYTES} in a cluster of this level. */
+  /** Returns the size limit of a transaction at the given feature level. */
   public static int maxBytes(int level) {
     return level >= Levels.V0_5 ? MAX_BYTES : EARLIER_MAX_BYTES;
   }
 
-  /** One part of a typed key. It fits into an answer of that size together with a small value. */
+  /**
+   * Returns the maximum size of one part, such that it fits into a response of {@code maxBytes}
+   * together with a small value.
+   */
   public static int maxPartBytes(int maxBytes) {
     return maxBytes - (64 << 10);
   }

@@ -1,14 +1,17 @@
 package dev.flotilla.proto.operation;
 
-/** The bounds of a cluster's limit of a value. */
+/** The possible range of a cluster's maximum value size. */
 public final class ValueLimits {
-  /** The limit of a new cluster. None has a higher one. */
+  /** The maximum value size of a new cluster. No cluster has a higher limit. */
   public static final int MAX_BYTES = 4 << 20;
 
-  /** The limit of a cluster that was founded before release 0.5. None has a lower one. */
+  /**
+   * The maximum value size of a cluster that was bootstrapped before release 0.5. No cluster has a
+   * lower limit.
+   */
   public static final int EARLIER_BYTES = 1 << 20;
 
-  /** Why a group refuses a value above its limit. Clients recognise it. */
+  /** The error message for a value above the limit. Clients match on this text. */
   public static final String REFUSAL = "the value is too long";
 
   private ValueLimits() {}

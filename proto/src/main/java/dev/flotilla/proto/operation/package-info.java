@@ -1,6 +1,8 @@
 /**
- * Describes each operation of kv.proto once: its name, keys, rights, size and level. The router,
- * the gate and the state machine ask the description, and pass the message on unchanged.
+ * The command table: the metadata of each operation of kv.proto, namely its name, keys, required
+ * permissions, size and feature level (the cluster-wide version that it needs). The router,
+ * admission control and the state machine all consult this table, and pass the message itself on
+ * unchanged.
  */
 @NullMarked
 package dev.flotilla.proto.operation;

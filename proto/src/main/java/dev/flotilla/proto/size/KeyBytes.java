@@ -7,15 +7,16 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import java.io.IOException;
 
 /**
- * How many bytes a key has: those of its name, its value and its parts, in one replica and before
- * compression. MEMORY USAGE, lists, {@code flotilla du} and quotas all count by this rule.
+ * Computes the logical size of a key: its name, its value and its parts (the separately stored
+ * pages of a collection's B+trees), for one replica and before compression. MEMORY USAGE, key
+ * listings, {@code flotilla du} and quotas all use this definition.
  *
- * <p>The value of a collection is the root of its trees, which names the bytes of the leaves below
- * it. So no part is read, and the few pages between root and leaves do not count. The {@code
- * package-info.java} of {@code redis.tree} has the format.
+ * <p>The value of a collection is the root of its trees, which records the total size of the leaves
+ * below it. No part is therefore read, and the few inner pages are not counted. The {@code
+ * package-info.java} of {@code redis.tree} defines the format.
  */
 public final class KeyBytes {
-  // The fields of a child in an inner page.
+  // The field widths of a child entry in an inner page.
   private static final int NUMBER_AND_ELEMENTS = 11;
   private static final int LEAF_BYTES = 6;
   private static final int STAMP = 8;
@@ -27,7 +28,10 @@ public final class KeyBytes {
         + (type == ValueType.VALUE_TYPE_STRING ? value.size() : ofCollection(type, value));
   }
 
-  /** The bytes of a root and of its leaves. A root of an unknown form counts alone. */
+  /**
+   * Returns the size of a collection's root and leaves. If the root's format is unknown, only the
+   * root is counted.
+   */
   public static long ofCollection(ValueType type, ByteString root) {
     if (FieldExpiry.of(type, root) != null) {
       return FieldExpiry.BYTES + ofRoot(root.substring(FieldExpiry.BYTES), 1);
@@ -36,9 +40,9 @@ public final class KeyBytes {
   }
 
   /**
-   * The size that release 0.5 computes. It misreads a root with further trees, and so misses the
-   * entries of a stream that has consumer groups. Stored counts and the evictions in old logs
-   * depend on this result, so it must never change.
+   * Returns the size that release 0.5 computes. That release misreads a root with auxiliary trees,
+   * and so misses the entries of a stream that has consumer groups. Stored counts and the evictions
+   * in old logs depend on this result, so it must never change.
    */
   public static long ofCollectionLegacy(ByteString root) {
     return ofRoot(root, Integer.MAX_VALUE);
@@ -55,16 +59,17 @@ public final class KeyBytes {
   private static long leavesBelow(CodedInputStream root, int mainTrees) throws IOException {
     root.skipRawBytes(1); // the format
     skipField(root); // the header
-    skipField(root); // the seed
+    skipField(root); // the hash seed
     root.readUInt64(); // the next part number
-    root.readUInt64(); // the last one
+    root.readUInt64(); // the most recently allocated part number
     for (long left = 2L * root.readUInt32(); left > 0; left--) {
-      root.readUInt64(); // free ranges
+      root.readUInt64(); // the ranges of free part numbers
     }
     long bytes = 0;
     for (int tree = 0; !root.isAtEnd(); tree++) {
       if (tree == mainTrees) {
-        root.readUInt64(); // the field "given", which precedes the further trees
+        // the id counter for consumers and their groups, which precedes the auxiliary trees
+        root.readUInt64();
       }
       if (root.readRawByte() == 0) {
         skipField(root); // a leaf, which is counted with the root
@@ -80,7 +85,7 @@ public final class KeyBytes {
   }
 
   private static long child(CodedInputStream page) throws IOException {
-    skipField(page); // the separator
+    skipField(page); // the separator key
     if (page.readUInt32() != NUMBER_AND_ELEMENTS + LEAF_BYTES + STAMP) {
       throw new IOException("not a child");
     }

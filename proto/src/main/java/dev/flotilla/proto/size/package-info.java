@@ -1,4 +1,4 @@
-/** The rule by which the bytes of keys are counted. */
+/** Size accounting: the single definition of a key's size, which quotas and usage reports share. */
 @NullMarked
 package dev.flotilla.proto.size;
 

@@ -3,20 +3,23 @@ package dev.flotilla.proto.task;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps background work to a share of the time: each step earns a rest in proportion to what it
- * cost. The share is all of the time without clients, and falls to a floor as their requests grow.
- * Thread-safe.
+ * A duty-cycle throttle that limits background work to a share of the time. Each step is followed
+ * by a pause in proportion to its cost. The share is 100% without client load, and falls to a
+ * configurable floor as the request rate grows. Thread-safe.
  */
 public final class BackgroundBudget {
   public static final int DEFAULT_PERCENT = 10;
 
-  /** Fewer requests a second leave so much room that nothing holds back. */
+  /** The request rate up to which background work is not throttled. */
   public static final int QUIET_PER_SECOND = 200;
 
-  /** From this rate on, only the floor is left. */
+  /**
+   * The request rate at which the linearly falling share would reach zero, so that only the floor
+   * remains.
+   */
   public static final int BUSY_PER_SECOND = 1_000;
 
-  /** No rest is longer, so work goes on even after a step that has stalled. */
+  /** The maximum pause, which ensures that work continues even after a step has stalled. */
   public static final long MAX_REST_NANOS = 2_000_000_000L;
 
   private final LongSupplier nanoTime;
@@ -28,24 +31,27 @@ public final class BackgroundBudget {
     this.restUntilNanos = nanoTime.getAsLong();
   }
 
-  /** With 100, nothing rests. */
+  /** Sets the minimum share of the time. A value of 100 disables throttling. */
   public synchronized void setFloorPercent(int percent) {
     floorPercent = Math.clamp(percent, 1, 100);
   }
 
-  /** Above 0, and at most 1. */
+  /**
+   * Returns the share of the time allowed at the given request rate, which is greater than 0 and at
+   * most 1.
+   */
   public synchronized double share(double requestsPerSecond) {
     double left = (BUSY_PER_SECOND - requestsPerSecond) / (BUSY_PER_SECOND - QUIET_PER_SECOND);
     return Math.clamp(left, floorPercent / 100.0, 1);
   }
 
-  /** Charges a step that has just ended. Time without work earns no credit. */
+  /** Charges the cost of a step that has just finished. Idle time does not accumulate credit. */
   public synchronized void spend(long costNanos, double requestsPerSecond) {
     double restNanos = restNanos() + costNanos * (1 / share(requestsPerSecond) - 1);
     restUntilNanos = nanoTime.getAsLong() + Math.round(Math.min(restNanos, MAX_REST_NANOS));
   }
 
-  /** How long the next step should wait. */
+  /** Returns how long the next step should wait. */
   public synchronized long restNanos() {
     return Math.max(0, restUntilNanos - nanoTime.getAsLong());
   }

@@ -2,9 +2,15 @@ package dev.flotilla.proto.task;
 
 import java.util.function.LongSupplier;
 
-/** The {@link BackgroundBudget} that a node's snapshots and backups share. Thread-safe. */
+/**
+ * Throttles a node's snapshots and backups with one shared {@link BackgroundBudget}, which allows
+ * them a smaller share of the time as client load grows. Thread-safe.
+ */
 public final class NodeBudget {
-  /** Most of what sent bytes cost arises after the step, and at the receiver, so it is assumed. */
+  /**
+   * The assumed throughput that converts sent bytes to time. Most of their cost cannot be measured,
+   * because it arises after the step and at the receiver.
+   */
   private static final double SENT_BYTES_PER_SECOND = 128 << 20;
 
   private final BackgroundBudget budget;
@@ -12,7 +18,9 @@ public final class NodeBudget {
   private final LongSupplier requests;
 
   /**
-   * @param requests counts what the node's replicas have served
+   * Creates a budget.
+   *
+   * @param requests supplies the total number of requests that the node's replicas have served
    */
   public NodeBudget(LongSupplier nanoTime, LongSupplier requests) {
     this.budget = new BackgroundBudget(nanoTime);
@@ -25,12 +33,12 @@ public final class NodeBudget {
     budget.setFloorPercent(percent);
   }
 
-  /** The share of the time that background work may take now. */
+  /** Returns the share of the time that background work may currently use. */
   public double share() {
     return budget.share(requestsPerSecond());
   }
 
-  /** Charges a step, and returns how many nanoseconds its next one should wait. */
+  /** Charges the cost of a step, and returns how many nanoseconds the next step should wait. */
   public long spend(long workNanos, long sentBytes) {
     double perSecond = requestsPerSecond();
     budget.spend(workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND), perSecond);

@@ -8,15 +8,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work that repeats. A run that fails is reported to {@link Tasks}, and does not prevent the next.
- * Thread-safe.
+ * A named background task that runs repeatedly. A failed run is reported to {@link Tasks}, and does
+ * not prevent the next run. Thread-safe.
  *
- * <p>{@link #repeat} brings its own schedule. Code that has a timer instead, as all in the
- * simulator does, passes each run through {@link #run} or {@link #start}, and sets its timer
- * outside of that.
+ * <p>{@link #repeat} schedules the runs. Code that uses its own timer, as all simulated code does,
+ * instead wraps each run in {@link #run} or {@link #start}, and sets the timer outside of that
+ * call.
  */
 public final class PeriodicTask implements AutoCloseable {
-  /** One run. */
+  /** The body of a task. */
   public interface Work {
     void run() throws Exception;
   }
@@ -48,7 +48,7 @@ public final class PeriodicTask implements AutoCloseable {
     return true;
   }
 
-  /** Starts a run that ends later. The result fails if the work throws. */
+  /** Starts an asynchronous run. The returned future fails if the work throws. */
   public CompletableFuture<?> start(Supplier<CompletableFuture<?>> work) {
     CompletableFuture<?> result;
     try {
@@ -87,14 +87,14 @@ public final class PeriodicTask implements AutoCloseable {
     }
   }
 
-  /** Repeats the work with pauses, until the executor is shut down. */
+  /** Repeats the work with a fixed delay, until the executor is shut down. */
   public void repeat(ScheduledExecutorService executor, Duration first, Duration pause, Work work) {
     var unused =
         executor.scheduleWithFixedDelay(
             () -> run(work), first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Runs the work after each pause, on a thread of its own, which {@link #close} interrupts. */
+  /** Runs the work after each pause on a dedicated thread, which {@link #close} interrupts. */
   public void repeat(Duration pause, Work work) {
     Thread own = Thread.ofVirtual().name(name).unstarted(() -> loop(pause, work));
     thread = own;
@@ -107,12 +107,15 @@ public final class PeriodicTask implements AutoCloseable {
         Thread.sleep(pause);
         run(work);
       } catch (InterruptedException e) {
-        // Only closing ends the task; an interrupt that the work has left does not.
+        // Only close() ends the task. An interrupt flag that the work has left set is ignored.
       }
     }
   }
 
-  /** The task no longer counts as failing, and later failures are ignored. */
+  /**
+   * Stops the dedicated thread, if any, clears the task's failure state, and ignores later
+   * failures.
+   */
   @Override
   public void close() {
     closed = true;

@@ -3,7 +3,7 @@ package dev.flotilla.proto.task;
 import java.util.OptionalDouble;
 import java.util.function.LongSupplier;
 
-/** Turns readings of a count of requests into their rate. Not thread-safe. */
+/** Computes a request rate from successive readings of a request counter. Not thread-safe. */
 public final class RequestRate {
   private static final long SAMPLE_NANOS = 100_000_000L;
 
@@ -16,7 +16,10 @@ public final class RequestRate {
     this.nanoTime = nanoTime;
   }
 
-  /** A count that has started anew leaves the rate as it was, until the next reading. */
+  /**
+   * Records a reading. If the counter has been reset, the rate stays unchanged until the next
+   * reading.
+   */
   public void observe(long count) {
     long now = nanoTime.getAsLong();
     if (count >= countThen) {
@@ -29,7 +32,7 @@ public final class RequestRate {
     countThen = count;
   }
 
-  /** Empty until two readings lie a tenth of a second apart. */
+  /** Returns the rate, or empty until two readings are at least 100 ms apart. */
   public OptionalDouble perSecond() {
     return perSecond;
   }

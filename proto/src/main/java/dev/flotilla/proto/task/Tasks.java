@@ -16,12 +16,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Logs and counts the failures of periodic tasks, and knows which keep failing. Thread-safe. */
+/**
+ * Logs and counts the failures of periodic tasks, and tracks which tasks fail persistently.
+ * Thread-safe.
+ */
 public final class Tasks {
-  /** Like the log and the JVM's metrics, it is shared by the nodes of one process. */
+  /**
+   * The process-wide instance. Like the log and the JVM's metrics, it is shared by all nodes in the
+   * process.
+   */
   public static final Tasks PROCESS = new Tasks(System::nanoTime);
 
-  /** For the simulator and for tests, which must see a bug: what a run throws is thrown on. */
+  /**
+   * An instance that rethrows unchecked exceptions, so that the simulator and tests notice bugs.
+   */
   public static final Tasks STRICT = new Tasks(() -> 0, true);
 
   private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);
@@ -29,10 +37,16 @@ public final class Tasks {
   private static final String FAILED = "event=task-failed task={} why=\"{}\"";
   private static final long LOG_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Shorter trouble is normal, as during an election or while files are being replaced. */
+  /**
+   * How long a task must keep failing to be reported. Shorter failures are normal, for example
+   * during an election or while files are being replaced.
+   */
   public static final long KEEPS_FAILING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Longer than any task's period. A task that has not run since is no longer needed. */
+  /**
+   * How long a failure is remembered. This exceeds every task's period, so a task that has not run
+   * for this long is no longer in use.
+   */
   static final long FORGET_NANOS = TimeUnit.SECONDS.toNanos(90);
 
   private static final int MAX_REPORTED = 16;
@@ -62,19 +76,21 @@ public final class Tasks {
   }
 
   /**
-   * @param name a constant, because it labels metrics; several tasks may share it
+   * Creates a task.
+   *
+   * @param name a constant, because it is used as a metric label. Several tasks may share a name
    */
   public synchronized PeriodicTask named(String name) {
     failures.putIfAbsent(name, 0L);
     return new PeriodicTask(name, this);
   }
 
-  /** The failed runs of all tasks so far, by name. */
+  /** Returns the number of failed runs so far, by task name. */
   public synchronized SortedMap<String, Long> failures() {
     return new TreeMap<>(failures);
   }
 
-  /** The tasks that keep failing, one for each name. */
+  /** Returns the persistently failing tasks, one for each name. */
   public synchronized List<FailingTask> failing() {
     forgetOld();
     SortedMap<String, FailingTask> byName = new TreeMap<>();
@@ -86,7 +102,10 @@ public final class Tasks {
     return List.copyOf(byName.values());
   }
 
-  /** Cuts what another process has reported to a size and to characters that status can show. */
+  /**
+   * Truncates and sanitizes the failures that another process has reported, for display in the
+   * status output.
+   */
   public static List<FailingTask> limited(List<FailingTask> reported) {
     return reported.stream()
         .limit(MAX_REPORTED)
@@ -113,8 +132,10 @@ public final class Tasks {
   }
 
   /**
-   * @param wasThrown otherwise a call has failed, as calls do during every election. That is no
-   *     warning unless it lasts
+   * Counts and logs a failed run.
+   *
+   * @param wasThrown true if the task threw, and false if an asynchronous call failed. Calls fail
+   *     during every election, so that is logged as a warning only if it persists
    */
   void failed(PeriodicTask task, Throwable failure, boolean wasThrown) {
     Throwable cause = unwrapped(failure);
@@ -123,7 +144,7 @@ public final class Tasks {
         cause.getClass() == IOException.class
             ? String.valueOf(cause.getMessage())
             : cause.toString();
-    // A log on a slow disk must not hold the lock, which status needs.
+    // Log outside the lock, so that a slow disk does not block status requests.
     Level level = count(task, problem, wasThrown).orElse(null);
     if (level == Level.WARN) {
       LOG.warn(FAILED, task.name(), oneLine(problem), cause instanceof IOException ? null : cause);
@@ -139,7 +160,10 @@ public final class Tasks {
     return wraps && cause != null ? unwrapped(cause) : failure;
   }
 
-  /** Returns the level at which to log the failure; empty if such a line is recent. */
+  /**
+   * Counts a failure, and returns the level at which to log it, or empty if a similar line was
+   * logged recently.
+   */
   private synchronized Optional<Level> count(PeriodicTask task, String problem, boolean wasThrown) {
     if (strict) {
       return Optional.of(Level.INFO);
@@ -170,7 +194,7 @@ public final class Tasks {
     }
   }
 
-  /** Returns whether the log says that the task fails. */
+  /** Clears a task's failure state, and returns whether its failure had been logged. */
   synchronized boolean forget(PeriodicTask task) {
     Streak streak = streaks.remove(task);
     return streak != null && streak.logged;

@@ -1,4 +1,4 @@
-/** Work in the background: its budget, its repetition, and the record of its failures. */
+/** Background tasks: throttling, periodic scheduling, and the tracking of failures. */
 @NullMarked
 package dev.flotilla.proto.task;
 
