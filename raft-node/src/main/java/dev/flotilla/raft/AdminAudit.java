@@ -6,11 +6,16 @@ import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** Passes administrative commands to a node and records who sent them and how they ended. */
+/**
+ * Passes administrative commands to a node, and records each command's caller and outcome in the
+ * node's audit events.
+ */
 public final class AdminAudit {
   private AdminAudit() {}
 
   /**
+   * Transfers leadership and audits the outcome.
+   *
    * @param caller the caller's address
    */
   public static CompletableFuture<TransferLeadershipReply> transfer(
@@ -35,6 +40,8 @@ public final class AdminAudit {
   }
 
   /**
+   * Changes a group's membership and audits the outcome.
+   *
    * @param caller the caller's address
    */
   public static void change(

@@ -16,20 +16,26 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A running node's interface for backups. Thread-safe, never blocks. Futures fail with a {@link
- * BackupRefusedException}, or as a state machine does; their continuations run on the node's
- * threads and must not block.
+ * A running node's interface for backups. A backup is based on a consistent cut (one log position
+ * per group), and is written by an agent (a backup process) to a target (a storage location).
+ *
+ * <p>The methods are thread-safe and never block. Futures fail with a {@link
+ * BackupRefusedException} or with the state machine's exception. Their continuations run on the
+ * node's threads and must not block.
  */
 public interface BackupHandler {
-  /** No hold lasts longer, whatever the caller asks for. */
+  /** The maximum time for which {@link #hold} delays proposals, whatever the caller requests. */
   int MAX_HOLD_MILLIS = 1_000;
 
   int MAX_PAGE_BYTES = 4 << 20;
 
   /**
-   * @param millis since 1970
-   * @param leads whether the replica leads its group; a follower's time may be behind
-   * @param aheadMillis of the voters' clocks; only a leader knows
+   * A replica's view of its group's clock.
+   *
+   * @param millis the time in milliseconds since 1970
+   * @param leads whether the replica is the leader. A follower's time may be behind
+   * @param aheadMillis how far the time is ahead of the voters' wall clocks, which only a leader
+   *     knows
    */
   record GroupTime(long millis, boolean leads, long aheadMillis) {
     public GroupTime(long millis, boolean leads) {
@@ -37,10 +43,16 @@ public interface BackupHandler {
     }
   }
 
-  /** Step 1 of a cut: the groups that this node leads keep new proposals back. */
+  /**
+   * Begins a cut: the groups that this node leads delay new proposals, and report where their logs
+   * end.
+   */
   CompletableFuture<HoldReply> hold(HoldRequest request);
 
-  /** Steps 2 and 3: releases all groups, and confirms the positions that the hold has answered. */
+  /**
+   * Completes a cut: resumes proposals in all groups, and confirms the positions that {@link #hold}
+   * returned.
+   */
   CompletableFuture<ReleaseReply> release(ReleaseRequest request);
 
   CompletableFuture<LogPage> readLog(ReadLogRequest request);
@@ -48,28 +60,32 @@ public interface BackupHandler {
   /**
    * Writes a checkpoint of a replica.
    *
-   * @param directory a new empty folder on the node's disk, which the caller deletes
-   * @return without an id and without the files
+   * @param directory a new, empty directory on the node's disk, which the caller deletes
+   * @return the checkpoint's description, without its id and file list
    */
   CompletableFuture<OpenedCheckpoint> checkpoint(OpenCheckpointRequest request, String directory);
 
   /**
-   * Keeps the entries that an agent lacks, as far as the limit of the node's log allows. Replaces
-   * the agent's earlier order.
+   * Retains the log entries that an agent has not archived yet, as far as the size limit of the
+   * node's log allows. Replaces the agent's earlier request.
    *
-   * @param archived by group, the last index that the agent has. It has nothing of other groups
-   * @param forMillis after which the agent is forgotten
+   * @param archived the last archived index of each group. Nothing has been archived of groups that
+   *     are not listed
+   * @param forMillis the time after which the request expires
    */
   void keepLog(String agent, Map<Integer, Long> archived, long forMillis);
 
   /**
-   * Sets what the node's status says about backups.
+   * Sets the backup progress that the node's status reports.
    *
-   * @param clockGroup the group whose time the labels are
+   * @param clockGroup the group on whose clock the backup timestamps are measured
    */
   void showProgress(ArchiveProgress progress, int clockGroup);
 
-  /** The same for each target. A handler that can show only one gets the one furthest behind. */
+  /**
+   * Sets the backup progress of each target. The default implementation reports only the target
+   * that is furthest behind.
+   */
   default void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
     showProgress(
         targets.values().stream()
@@ -79,6 +95,6 @@ public interface BackupHandler {
         clockGroup);
   }
 
-  /** Empty when the node has no replica of the group. */
+  /** Returns a group's time, or empty if the node has no replica of the group. */
   CompletableFuture<Optional<GroupTime>> timeOf(int group);
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.raft;
 
-/** A node cannot give what a backup asks for. */
+/** Thrown when a node cannot serve a backup request. */
 public final class BackupRefusedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -8,9 +8,9 @@ public final class BackupRefusedException extends RuntimeException {
     /** Another node, or a later call, may succeed. */
     UNAVAILABLE,
     INVALID,
-    /** The log no longer has the entries. */
+    /** The requested entries have been compacted out of the log. */
     COMPACTED,
-    /** The checkpoint is released. */
+    /** The requested checkpoint is no longer open. */
     RELEASED
   }
 

@@ -20,6 +20,6 @@ public interface ClientChannel {
     return true;
   }
 
-  /** Sends the batch. */
+  /** Sends the replies that have been buffered so far. */
   void flush();
 }

@@ -3,7 +3,9 @@ package dev.flotilla.raft;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** A histogram of durations in powers of two. Written by one thread, read by any. */
+/**
+ * A histogram of durations with power-of-two buckets. One thread writes, and any thread may read.
+ */
 public final class DurationStat {
   public static final int BUCKETS = 64;
 
@@ -27,7 +29,8 @@ public final class DurationStat {
   }
 
   /**
-   * Durations from {@code 2^power} to below {@code 2^(power+1)} nanoseconds; power 0 includes 0.
+   * Returns the number of durations of at least {@code 2^power} and less than {@code 2^(power+1)}
+   * nanoseconds. Bucket 0 also counts durations of 0.
    */
   public long inBucket(int power) {
     return buckets.get(power);

@@ -1,10 +1,12 @@
 package dev.flotilla.raft;
 
-/** Called once, when the node cannot continue. */
+/** A callback that is invoked once if the node fails and cannot continue. */
 @FunctionalInterface
 public interface FatalHandler {
   /**
-   * @param exitCode exit code for the process: 70 for a disk failure, else 1
+   * Handles the failure.
+   *
+   * @param exitCode the exit code for the process: 70 for a disk failure, and 1 otherwise
    */
   void fatal(int exitCode, String reason, Throwable cause);
 }

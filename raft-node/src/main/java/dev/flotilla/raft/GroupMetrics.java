@@ -4,22 +4,28 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 
-/** One replica's counters and gauges. Written by the loop and the applier, read by any thread. */
+/**
+ * The counters and gauges of one replica. The node's event loop and the state machine's thread
+ * write them, and any thread may read them.
+ */
 public final class GroupMetrics {
   public final AtomicLong leaderChanges = new AtomicLong();
   public final AtomicLong heartbeatsSent = new AtomicLong();
   public final AtomicLong heartbeatsAcked = new AtomicLong();
 
-  /** Commands answered APPLIED; the next two count NOT_APPLIED and UNKNOWN. */
+  /**
+   * The number of proposals with the outcome APPLIED. The next two fields count NOT_APPLIED and
+   * UNKNOWN.
+   */
   public final AtomicLong proposalsApplied = new AtomicLong();
 
   public final AtomicLong proposalsNotApplied = new AtomicLong();
   public final AtomicLong proposalsUnknown = new AtomicLong();
 
-  /** Commands applied, also as a follower. */
+  /** The number of commands applied, as a leader or as a follower. */
   public final AtomicLong commandsApplied = new AtomicLong();
 
-  /** Queries answered from the state machine. */
+  /** The number of queries that the state machine has answered. */
   public final AtomicLong reads = new AtomicLong();
 
   public final AtomicLong snapshotsTaken = new AtomicLong();
@@ -33,7 +39,7 @@ public final class GroupMetrics {
 
   public final DurationStat commit = new DurationStat();
 
-  /** One call of the state machine's apply. */
+  /** The duration of each call of the state machine's {@code apply} method. */
   public final DurationStat apply = new DurationStat();
 
   public final DurationStat flush = new DurationStat();
@@ -46,7 +52,7 @@ public final class GroupMetrics {
     this.pendingRequests = pendingRequests;
   }
 
-  /** Requests accepted and not yet answered. */
+  /** Returns the number of requests that have been accepted but not yet answered. */
   public int pendingRequests() {
     return pendingRequests.getAsInt();
   }

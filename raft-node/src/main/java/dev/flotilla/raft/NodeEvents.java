@@ -12,14 +12,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's recent events: elections, leaders, membership changes, failed replicas. Memory holds the
- * last {@value #KEPT}; a listener can persist them. Thread-safe. Events are rare, so a lock is
+ * A bounded in-memory log of a node's recent events, such as elections, membership changes and
+ * replica failures. A listener can persist the events. Thread-safe; events are rare, so a lock is
  * cheap enough.
  */
 public final class NodeEvents {
   static final int KEPT = 256;
 
-  /** Flushes and prefix deletes each have this limit, so neither evicts other events. */
+  /**
+   * The number of mass deletion events retained. Database flushes and prefix deletes each have this
+   * limit, so that neither crowds out other events.
+   */
   static final int KEPT_DELETIONS = 24;
 
   private static final long NUMBERS_PER_MILLI = 1_000;
@@ -43,7 +46,10 @@ public final class NodeEvents {
     append(numbered, numbered);
   }
 
-  /** Adds a mass deletion with the time of its start. Only the listener learns the keys. */
+  /**
+   * Adds an event for the deletion of a whole database, prefix or range, with its start time. Only
+   * the listener's copy of the event includes the key range.
+   */
   public synchronized void addDeletion(MassDeletion deletion) {
     NodeEvent event =
         NodeEvent.newBuilder()
@@ -85,7 +91,7 @@ public final class NodeEvents {
     listener = newListener;
   }
 
-  /** The events in memory with a number above {@code seen}, ascending. */
+  /** Returns the retained events with a number above {@code seen}, in ascending order. */
   public synchronized List<NodeEvent> after(long seen) {
     return recent.stream().filter(event -> event.getNumber() > seen).toList();
   }

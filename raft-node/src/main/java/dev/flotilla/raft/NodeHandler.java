@@ -14,42 +14,48 @@ import java.util.concurrent.CompletableFuture;
 /** A running node's interface for clients and operators. Thread-safe, never blocks. */
 public interface NodeHandler {
 
-  /** Answers every request on the channel exactly once. */
+  /** Submits a batch of requests. Each request receives exactly one reply on the channel. */
   void submit(ClientChannel channel, RequestBatch batch);
 
   /**
-   * Like {@link #submit}, but proposes each command as the node's own, which a state machine can
-   * tell from a client's. For the control plane only.
+   * Like {@link #submit}, but marks each command as coming from the node, which a state machine can
+   * distinguish from a client's command. Only the control plane may use this method.
    */
   default void submitOwn(ClientChannel channel, RequestBatch batch) {
     throw new UnsupportedOperationException("this node takes no commands of a control plane");
   }
 
   /**
+   * Returns the status of the node and all its replicas.
+   *
    * @param stateHash whether to compute the replicas' state hashes
    */
   CompletableFuture<NodeStatus> status(boolean stateHash);
 
-  /** The status with only the replicas of these groups, because a node may host many. */
+  /**
+   * Returns the status with only the replicas of the given groups, which is cheaper on a node that
+   * hosts many.
+   */
   CompletableFuture<NodeStatus> statusOf(Set<Integer> groups);
 
-  /** Events with a number above {@code after}, see {@link NodeEvents#after}. */
+  /** Returns the events with a number above {@code after}; see {@link NodeEvents#after}. */
   default List<NodeEvent> events(long after) {
     return List.of();
   }
 
   /**
-   * Records an administrative command and how it ended, see {@link AdminAudit}.
+   * Records an administrative command and its outcome; see {@link AdminAudit}.
    *
    * @param caller the caller's address
    */
   default void audit(String caller, String command, String result) {}
 
-  /** Adds a mass deletion to the node's events. */
+  /** Adds the deletion of a whole database, prefix or range to the node's events. */
   default void recordDeletion(MassDeletion deletion) {}
 
   /**
-   * Founds the groups of which this node is a founder and has heard nothing yet.
+   * Bootstraps the groups of which this node is an initial member, and from which it has not
+   * received anything yet.
    *
    * @return false if no replica is waiting to be bootstrapped
    */
@@ -57,7 +63,7 @@ public interface NodeHandler {
     return CompletableFuture.completedFuture(false);
   }
 
-  /** Cuts, checkpoints and the log, for backups. */
+  /** Returns the node's interface for backups. */
   default BackupHandler backup() {
     throw new UnsupportedOperationException("this node gives no backups");
   }
@@ -67,9 +73,9 @@ public interface NodeHandler {
   /**
    * Adds, removes or replaces a member of a group that this node leads, one change at a time.
    *
-   * <p>NOT_APPLIED: the new member did not catch up in time and was removed again. UNKNOWN:
-   * leadership was lost. The next leader may finish the change; the same request to that leader
-   * continues it.
+   * <p>The outcome is NOT_APPLIED if the new member did not catch up in time and was removed again,
+   * and UNKNOWN if leadership was lost. The next leader may then finish the change, and sending the
+   * same request to that leader resumes it.
    */
   void changeMembers(ChangeMembersRequest request, MemberChangeListener listener);
 }

@@ -45,19 +45,19 @@ public final class NodeMetrics {
     groups.remove(group);
   }
 
-  /** Those of the open replicas, by group id. */
+  /** Returns the metrics of the open replicas, by group id. */
   public SortedMap<Integer, GroupMetrics> groups() {
     return Collections.unmodifiableSortedMap(groups);
   }
 
-  /** The commands and queries that the open replicas have executed. */
+  /** Returns the number of commands and queries that the open replicas have executed. */
   public long served() {
     return groups.values().stream()
         .mapToLong(group -> group.commandsApplied.get() + group.reads.get())
         .sum();
   }
 
-  /** Start of the node, on its monotonic clock. */
+  /** Returns the node's start time on its monotonic clock. */
   public long startedNanos() {
     return startedNanos;
   }

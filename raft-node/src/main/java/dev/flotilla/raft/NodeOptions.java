@@ -6,14 +6,17 @@ import dev.flotilla.raft.snapshot.SnapshotExchange;
 import java.util.Map;
 
 /**
- * @param node this node's id, from 1
- * @param name display name, such as n1
- * @param clusterId nodes and clients of other clusters are refused
- * @param addresses advertised gRPC address (host:port) of each configured node, by id
- * @param applyThreads threads that call the state machines. With more than one, groups are applied
- *     in parallel, so their state machines must share no unguarded state, and one state machine is
- *     called by changing threads, one after the other. A quarter of the threads start as soon as
- *     there is work, and the others when a group has waited for a millisecond
+ * The configuration of a Raft node.
+ *
+ * @param node this node's id, which is at least 1
+ * @param name a display name, such as n1
+ * @param clusterId the cluster's id. Nodes and clients of other clusters are rejected
+ * @param addresses the advertised gRPC address (host:port) of each configured node, by id
+ * @param applyThreads the number of threads that call the state machines. With more than one,
+ *     groups are applied in parallel, so their state machines must share no unsynchronized state,
+ *     and a state machine is called from different threads, although never concurrently. A quarter
+ *     of the threads start as soon as there is work, and the others once a group has waited for a
+ *     millisecond
  */
 public record NodeOptions(
     int node,
@@ -32,7 +35,7 @@ public record NodeOptions(
     }
   }
 
-  /** One thread calls the state machines of all groups. */
+  /** Creates options with a single thread for the state machines of all groups. */
   public NodeOptions(
       int node,
       String name,
@@ -46,28 +49,32 @@ public record NodeOptions(
   }
 
   /**
-   * The address of a node. The configuration wins over the membership, because an operator may have
-   * changed the address since.
+   * Returns the address of a node. The configured address takes precedence over the one in the
+   * membership, because an operator may have changed it since.
    *
-   * @param advertised the address in the membership, may be empty
+   * @param advertised the address in the membership, which may be empty
    */
   public String addressOf(int otherNode, String advertised) {
     return addresses.getOrDefault(otherNode, advertised);
   }
 
   /**
-   * @param maxQueuedBytes one group's unanswered requests; beyond it they are refused as
-   *     OVERLOADED. All groups together may hold twice as much
-   * @param maxQueuedRequests the same, as a count
-   * @param maxPeerBytes messages from peers waiting for the loop; beyond it they are dropped
-   * @param maxEntryBytes commands of one pass share an entry up to this size
-   * @param compactBytes a group's log is compacted after growing by this much
-   * @param compactEntries the same, in entries
-   * @param keepBytes log kept after compaction for slow followers
-   * @param maxWalBytes limit of the node's log; beyond it the group holding the oldest segment is
-   *     compacted (H53)
-   * @param defaultTimeoutMillis for requests without a timeout
-   * @param diskReserveBytes a leader refuses commands when the disk has less free space
+   * The resource limits of a node.
+   *
+   * @param maxQueuedBytes the maximum size of one group's pending requests, beyond which requests
+   *     are rejected as OVERLOADED. All groups together may use twice as much
+   * @param maxQueuedRequests the corresponding limit on the number of requests
+   * @param maxPeerBytes the maximum size of the peer messages that wait for the event loop, beyond
+   *     which messages are dropped
+   * @param maxEntryBytes the size up to which the commands of one event-loop iteration are batched
+   *     into one log entry
+   * @param compactBytes the growth in bytes after which a group's log is compacted
+   * @param compactEntries the growth in entries after which a group's log is compacted
+   * @param keepBytes the amount of log that compaction retains for slow followers
+   * @param maxWalBytes the size limit of the node's shared log. Beyond it, the group that pins the
+   *     oldest segment is compacted, so that an idle group cannot keep the log from shrinking
+   * @param defaultTimeoutMillis the timeout of requests that specify none
+   * @param diskReserveBytes the free disk space below which a leader rejects commands
    */
   public record Limits(
       long maxQueuedBytes,

@@ -12,20 +12,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Puts a node together for {@link RaftNode}. The parts of a node use the types of this package, so
- * this package finds them through {@link ServiceLoader} and does not depend on them. Internal:
- * programs neither call nor implement it.
+ * The service provider interface that assembles a node for {@link RaftNode}. The node's components
+ * depend on this package, so this package loads them through {@link ServiceLoader} to avoid a
+ * dependency cycle. The interface is internal: applications must neither call nor implement it.
  */
 public interface NodeProvider {
   /**
-   * What {@link RaftNode} needs of a node; it describes the methods. Those that came after release
-   * 0.2 have defaults, because the interface is in a public package.
+   * The implementation behind {@link RaftNode}, which documents these methods. Methods added after
+   * release 0.2 have defaults, because the interface is in a public package.
    */
   interface Node extends NodeHandler {
     CompletableFuture<Integer> leaderOf(int group);
 
     CompletableFuture<Boolean> openReplica(ReplicaSpec spec);
 
+    /** Bootstraps a replica from an uploaded initial state. */
     default CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
@@ -34,6 +35,10 @@ public interface NodeProvider {
       return false;
     }
 
+    /**
+     * Deletes the replica with the given incarnation (its random id), or any replica of the group
+     * for 0.
+     */
     CompletableFuture<Boolean> deleteReplica(int group, long incarnation);
 
     default CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
@@ -54,26 +59,31 @@ public interface NodeProvider {
 
     NodeMetrics metrics();
 
-    /** By default background work never waits. */
+    /** Returns the throttle for background work. The default never throttles. */
     default NodeBudget budget() {
       return new NodeBudget(() -> 0, () -> 0);
     }
 
-    /** Completes when the node may be stopped, at the latest after the timeout. */
+    /**
+     * Prepares for shutdown. The future completes when the node may be stopped, or when the timeout
+     * expires.
+     */
     CompletableFuture<Void> drain(long timeoutMillis);
   }
 
   /**
-   * @param stop ends the threads and closes the files; called once
+   * A started node.
+   *
+   * @param stop stops the threads and closes the files, and is called once
    */
   record Running(Node node, Runnable stop) {}
 
-  /** See {@link RaftNode#start}. */
+  /** Starts a node with explicit dependencies; see {@link RaftNode#start}. */
   Running start(
       NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
       throws IOException;
 
-  /** See {@link RaftNodeBuilder#start}. */
+  /** Starts a node on a real disk and network; see {@link RaftNodeBuilder#start}. */
   Running serve(
       NodeOptions options,
       Path directory,
@@ -82,6 +92,6 @@ public interface NodeProvider {
       FatalHandler fatal)
       throws IOException;
 
-  /** A group whose first members are all nodes of the cluster. */
+  /** A group whose initial members are all nodes of the cluster. */
   record SimpleGroup(int id, Supplier<SimpleStateMachine> stateMachine) {}
 }

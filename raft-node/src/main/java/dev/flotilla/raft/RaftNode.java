@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node: one log, replicas of any number of groups, and the threads that run them. {@link
- * #builder} uses defaults; {@link #start} takes all dependencies explicitly.
+ * A Raft node, which hosts replicas of any number of groups with one shared write-ahead log, and
+ * owns the threads that run them. {@link #builder} creates a node with defaults, and {@link #start}
+ * takes all dependencies explicitly.
  */
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
@@ -51,10 +52,10 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Builds a node on a real disk and network.
+   * Returns a builder for a node on a real disk and network.
    *
-   * @param addresses host:port of every node of the cluster, this one included, by node id
-   * @param directory this node's own folder; created when missing
+   * @param addresses the host:port of every node of the cluster, including this one, by node id
+   * @param directory this node's data directory, which is created if it is missing
    */
   public static RaftNodeBuilder builder(int node, Map<Integer, String> addresses, Path directory) {
     return new RaftNodeBuilder(node, addresses, directory);
@@ -116,26 +117,31 @@ public final class RaftNode implements AutoCloseable {
     return reply.getResult().toByteArray();
   }
 
-  /** Completes once this node's replica knows the group's leader. */
+  /**
+   * Returns a future that completes with the leader's node id once this node's replica knows it.
+   */
   public CompletableFuture<Integer> leaderOf(int group) {
     return runtime.leaderOf(group);
   }
 
   /**
-   * Opens a replica while the node runs: the one on its disk, or else a new one. Pass it to {@link
-   * #start} from then on. An open replica that has heard nothing of its group founds it, if the
-   * group is declared new. A node that has deleted a replica of the group only ever joins it.
+   * Opens a replica while the node is running, from its disk or else as a new replica. The caller
+   * should pass the spec to {@link #start} on later starts. If the group is declared new, an open
+   * replica that has received nothing from the group bootstraps it. A node that has deleted a
+   * replica of the group can only join the group, and never bootstraps it.
    *
-   * @return completes when the replica is durable; with false if it is open already, or is being
-   *     opened or deleted. Continuations run on the node's threads and must not block
+   * @return a future that completes once the replica is durable, or with false if the replica is
+   *     already open or is being opened or deleted. Continuations run on the node's threads and
+   *     must not block
    */
   public CompletableFuture<Boolean> openReplica(ReplicaSpec spec) {
     return runtime.openReplica(spec);
   }
 
   /**
-   * Opens a new replica whose log begins at the group's sealed seed, with the seed's voters; see
-   * {@code dev.flotilla.raft.replica.Seeds}. After a crash, opening the replica finishes this.
+   * Bootstraps ("founds") a new replica from the group's seed: a completely uploaded initial state,
+   * which also lists the voters. See {@code dev.flotilla.raft.replica.Seeds}. If a crash interrupts
+   * this operation, opening the replica completes it.
    *
    * @return false if the node's replica of the group has entries, or is being opened or deleted.
    *     Continuations run on the node's threads and must not block
@@ -144,17 +150,18 @@ public final class RaftNode implements AutoCloseable {
     return runtime.foundReplica(spec);
   }
 
-  /** Whether no replica of this node has ever been part of a running group. */
+  /** Returns whether no replica of this node has ever been part of a running group. */
   public boolean isEmpty() {
     return runtime.isEmpty();
   }
 
   /**
-   * Closes a replica and deletes its log and state. Call it only when the replica's removal from
-   * the group is committed, or the whole group is given up. A crash leaves the whole replica, or
-   * the next start finishes the deletion.
+   * Closes a replica and deletes its log and state. Call this method only after the replica's
+   * removal from the group is committed, or if the whole group is being discarded. After a crash,
+   * either the replica is intact or the next start finishes the deletion.
    *
-   * @param incarnation of the replica, from its status; 0 for whichever the node has, open or not
+   * @param incarnation the replica's random id from its status, or 0 for whichever replica the node
+   *     has, open or not
    * @return false if the node has no such replica, or it is being opened or deleted. Continuations
    *     run on the node's threads and must not block
    */
@@ -163,45 +170,51 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Copies a replica into the node's folder, for the recovery of a group without a majority: a
-   * checkpoint and every later entry, committed or not. It replaces the group's last copy.
+   * Copies a replica within the node's data directory, for recovering a group that has lost its
+   * majority. The copy consists of a checkpoint and every later entry, committed or not, and
+   * replaces the group's previous copy.
    *
-   * @param stateOnly whether to leave out the entries, because the group serves
-   * @return fails with an {@link IllegalArgumentException} if there is no such replica, or its log
-   *     changes meanwhile. Continuations run on the node's threads and must not block
+   * @param stateOnly whether to omit the entries, for a group that is still serving
+   * @return a future that fails with an {@link IllegalArgumentException} if there is no such
+   *     replica, or if its log changes during the copy. Continuations run on the node's threads and
+   *     must not block
    */
   public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
     return runtime.copyReplica(group, stateOnly);
   }
 
   /**
-   * Keeps a copy of a replica for good, and then deletes the replica.
+   * Makes a permanent copy of a replica, and then deletes the replica.
    *
-   * @param read from {@link #copyReplica}; nothing happens if the replica has changed since
+   * @param read the result of {@link #copyReplica}. Nothing happens if the replica has changed
+   *     since
    */
   public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
     return runtime.stopReplica(read);
   }
 
-  /** The groups with data on this node, whether their replicas are open or not. */
+  /** Returns the groups that have data on this node, whether or not their replicas are open. */
   public SortedSet<Integer> storedGroups() {
     return runtime.storedGroups();
   }
 
   /**
-   * Sets the gRPC addresses (host:port, by node id) of nodes that came after this one was
+   * Sets the gRPC addresses (host:port, by node id) of nodes that joined after this node was
    * configured. {@link NodeOptions#addresses} take precedence.
    */
   public void setRegisteredAddresses(Map<Integer, String> addresses) {
     runtime.setRegisteredAddresses(addresses);
   }
 
-  /** For servers in front of the node. */
+  /** Returns the interface through which network servers pass requests to this node. */
   public NodeHandler handler() {
     return runtime;
   }
 
-  /** Completes when {@link NodeHandler#bootstrap} has founded the groups. No restart is needed. */
+  /**
+   * Returns a future that completes once {@link NodeHandler#bootstrap} has bootstrapped the groups.
+   * No restart is needed.
+   */
   public CompletableFuture<Void> bootstrapRequested() {
     return runtime.bootstrapRequested();
   }
@@ -214,14 +227,14 @@ public final class RaftNode implements AutoCloseable {
     return runtime.metrics();
   }
 
-  /** What background work may take of this node. Its snapshots are charged to it. */
+  /** Returns the throttle for background work on this node, which also covers its snapshots. */
   public NodeBudget budget() {
     return runtime.budget();
   }
 
   /**
-   * Stops in order: transfers leaderships, finishes requests in flight, flushes the state machines.
-   * The drain takes at most {@code timeoutMillis}.
+   * Shuts down gracefully: transfers leaderships, finishes requests in flight, and flushes the
+   * state machines. Draining takes at most {@code timeoutMillis}.
    */
   public void shutdown(long timeoutMillis) {
     if (!closed.get()) {
@@ -242,7 +255,7 @@ public final class RaftNode implements AutoCloseable {
     }
   }
 
-  /** Stops at once, without draining, and closes all files. */
+  /** Stops immediately, without draining, and closes all files. */
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {

@@ -42,22 +42,23 @@ public final class RaftNodeBuilder {
     this.directory = directory;
   }
 
-  /** Hosts a replica of a group whose first members are all nodes of the cluster. */
+  /** Adds a replica of a group whose initial members are all nodes of the cluster. */
   public RaftNodeBuilder group(int id, Supplier<SimpleStateMachine> stateMachine) {
     groups.add(new NodeProvider.SimpleGroup(id, stateMachine));
     return this;
   }
 
   /**
-   * Creates the groups. Use it for the first start only: a node that lost its disk must not create
-   * them again beside the nodes that still have the data (H50).
+   * Makes the node create its groups. Use this only for the first start: a node that has lost its
+   * disk must not create the groups again while other nodes still have their data (H50 in
+   * docs/internals/hazards.md).
    */
   public RaftNodeBuilder bootstrap() {
     bootstrap = true;
     return this;
   }
 
-  /** Nodes of other clusters are refused. */
+  /** Sets the cluster's id. Nodes with a different id are rejected. */
   public RaftNodeBuilder clusterId(String id) {
     clusterId = id;
     return this;
@@ -69,7 +70,8 @@ public final class RaftNodeBuilder {
   }
 
   /**
-   * Replaces the default handler, which logs the failure. The node refuses all requests afterwards.
+   * Sets the handler for fatal failures, after which the node rejects all requests. The default
+   * handler logs the failure.
    */
   public RaftNodeBuilder onFatal(FatalHandler handler) {
     fatal = handler;
@@ -77,10 +79,10 @@ public final class RaftNodeBuilder {
   }
 
   /**
-   * Recovers the node and serves at its address.
+   * Recovers the node and starts serving at its address.
    *
-   * @throws IOException when the folder is in use, damaged or belongs to another node, or the port
-   *     is taken
+   * @throws IOException if the data directory is in use, is corrupt or belongs to another node, or
+   *     if the port is in use
    */
   public RaftNode start() throws IOException {
     NodeOptions options =

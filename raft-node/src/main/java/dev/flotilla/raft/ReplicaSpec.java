@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * A group this node hosts.
+ * Describes this node's replica of a Raft group.
  *
- * @param founders the group's first membership; {@link Membership#EMPTY} when this node joined
+ * @param founders the group's initial membership, or {@link Membership#EMPTY} if this node joined
  *     later
  * @param isNew whether the operator declares that the group does not exist yet. An empty disk does
- *     not prove it: founders that all lost their disks would create the group a second time, beside
- *     the members that still have its data (H50)
- * @param maxCommandBytes a larger command or query is refused as TOO_LARGE
+ *     not prove that: if all initial members lost their disks, they would create the group a second
+ *     time while other members still have its data (H50 in docs/internals/hazards.md)
+ * @param maxCommandBytes the size above which a command or query is rejected as TOO_LARGE
  */
 public record ReplicaSpec(
     int group,
@@ -22,38 +22,40 @@ public record ReplicaSpec(
     boolean isNew,
     int maxCommandBytes,
     StateMachineFactory stateMachine) {
-  /** A 1 MiB value plus key and framing. */
+  /** The default limit, which allows a 1 MiB value plus its key and framing. */
   public static final int DEFAULT_MAX_COMMAND_BYTES = (1 << 20) + (16 << 10);
 
-  /** The same group, declared new if this node is one of its founders. */
+  /** Returns a copy that declares the group new if this node is one of its initial members. */
   public ReplicaSpec asNew() {
     return new ReplicaSpec(
         group, name, founders, !founders.isEmpty(), maxCommandBytes, stateMachine);
   }
 
-  /** The same group for a node that only joins it, whatever the node did at its founding. */
+  /** Returns a copy with which the node only joins the group, even if it was an initial member. */
   public ReplicaSpec asJoining() {
     return new ReplicaSpec(group, name, Membership.EMPTY, false, maxCommandBytes, stateMachine);
   }
 
   /**
-   * The first membership of a replica without a log. With an empty one, the replica waits for the
-   * leader to send log and membership.
+   * Returns the initial membership for a replica that has no log. If the result is empty, the
+   * replica waits for the leader to send the log and the membership.
    */
   public Membership bootstrap() {
     return isNew ? founders : Membership.EMPTY;
   }
 
   /**
-   * Whether no other member could have data that this node has lost.
+   * Returns whether the node is the group's only member, so that no other member can have data that
+   * it has lost.
    *
-   * @param newest the newest membership that the node still knows; if empty, the founders count
+   * @param newest the newest membership that the node still knows. If it is empty, the initial
+   *     membership is used
    */
   public boolean isOnlyMember(int node, Membership newest) {
     return (newest.isEmpty() ? founders : newest).all().equals(Set.of(node));
   }
 
-  /** Opens a state machine in a folder of the node's disk. */
+  /** Opens a state machine in a directory on the node's disk. */
   @FunctionalInterface
   public interface StateMachineFactory {
     StateMachine open(String directory) throws IOException;

@@ -4,7 +4,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 
-/** A command or query that the state machine did not answer. */
+/** Signals that a command or query failed without a result from the state machine. */
 public final class RequestFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -23,12 +23,15 @@ public final class RequestFailedException extends RuntimeException {
     return error;
   }
 
-  /** False: the command had no effect and never will. True: it may take effect, now or later. */
+  /**
+   * Returns true if the command may have taken effect or may still do so, and false if it had no
+   * effect and never will.
+   */
   public boolean maybeApplied() {
     return maybeApplied;
   }
 
-  /** The group's leader; 0 when the node does not know it. */
+  /** Returns the node id of the group's leader, or 0 if the node does not know it. */
   public int leader() {
     return leader;
   }

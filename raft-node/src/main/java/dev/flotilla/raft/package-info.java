@@ -1,7 +1,7 @@
 /**
- * Raft for any state machine, to be embedded. This is a whole program: a counter that three nodes
- * agree on. Its arguments are a folder and the nodes' addresses, as in {@code data localhost:7101
- * localhost:7102 localhost:7103}.
+ * An embeddable multi-group implementation of the Raft consensus algorithm, for any state machine.
+ * The following complete program replicates a counter on three nodes. Its arguments are a directory
+ * and the nodes' addresses, such as {@code data localhost:7101 localhost:7102 localhost:7103}.
  *
  * <pre>{@code
  * import dev.flotilla.raft.RaftNode;
@@ -46,17 +46,18 @@
  * }
  * }</pre>
  *
- * <p>A state too large for memory implements {@link dev.flotilla.raft.fsm.StateMachine} and starts
- * with {@link dev.flotilla.raft.RaftNode#start}.
+ * <p>If the state is too large for memory, implement {@link dev.flotilla.raft.fsm.StateMachine} and
+ * start the node with {@link dev.flotilla.raft.RaftNode#start}.
  *
- * <p>This package, {@code fsm} and {@link dev.flotilla.raft.core.RaftOptions} are public: programs
- * that use them keep working in later releases. All other packages are internal.
+ * <p>This package, {@code fsm} and {@link dev.flotilla.raft.core.RaftOptions} are the public API:
+ * programs that use them keep working in later releases. All other packages are internal.
  *
- * <p>This package depends on none of the packages that make up a node. They build on it, and on
- * each other in this order: {@code request} (a client request and its one reply), {@code apply}
- * (threads for state machines and snapshots), {@code replica} (one group's replica), {@code node}
- * (the loop over all replicas), {@code recovery}, {@code assembly} (threads and server). A jar that
- * bundles this one must keep its {@code META-INF/services}, as for gRPC.
+ * <p>This package depends on none of the packages that implement a node. Those build on this
+ * package, and on each other in this order: {@code request} (a client request and its single
+ * reply), {@code apply} (threads for state machines and snapshots), {@code replica} (one group's
+ * replica), {@code node} (the event loop that drives all replicas), {@code recovery}, {@code
+ * assembly} (threads and server). A jar that bundles this library must keep its {@code
+ * META-INF/services} entries, as gRPC also requires.
  */
 @NullMarked
 package dev.flotilla.raft;

@@ -31,20 +31,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the state machines of one group or of all, off the loop's thread, so that slow work delays
- * no heartbeat (H26). One thread at a time calls it; {@link #submit} is thread-safe.
+ * Runs the state machines of one group or of all groups outside the node's event loop, so that slow
+ * work does not delay heartbeats (hazard H26 in docs/internals/hazards.md). One thread at a time
+ * calls {@link #pass}, which processes the queued work; {@link #submit} is thread-safe.
  *
- * <p>The queue needs no limit: per group, the loop submits at most one window of entries and a
- * bounded number of requests.
+ * <p>The queue needs no limit, because the event loop submits only a bounded number of entries and
+ * requests per group.
  *
  * <p>A state machine that throws is never called again, and its replica stops; other groups
- * continue (H30). A failed disk or damaged files stop the whole node, because all groups share the
- * disk. When the disk is full, the work is kept and retried; queries are still answered.
+ * continue (hazard H30). A failed disk or damaged files stop the whole node, because all groups
+ * share the disk. When the disk is full, the work is kept and retried; queries are still answered.
  */
 public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   private static final Logger log = LoggerFactory.getLogger(Applier.class);
 
-  /** Maximum bytes of entries in one call of a state machine (H52). */
+  /** The maximum total size of the entries in one call of a state machine (hazard H52). */
   public static final long PAGE_BYTES = 1L << 20;
 
   /** Limits how long replies and progress reports wait for the end of a pass. */
@@ -71,7 +72,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     this.listener = listener;
     this.metrics = metrics;
     this.handles = handles;
-    // The first pass reports each state machine's position and next wake-up to the loop.
+    // The first pass reports each state machine's position and next scheduled command.
     handles.values().forEach(this::touch);
   }
 
@@ -106,7 +107,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     return replies;
   }
 
-  /** A pass that leaves it to the caller to flush the {@link #replies}. */
+  /** Does the same as {@link #pass}, but leaves flushing the {@link #replies} to the caller. */
   long work() {
     retryBlocked(clock.nanoTime());
     boolean more;
@@ -160,7 +161,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     return handle;
   }
 
-  /** Changes the state, after any blocked work of the same group. */
+  /** Changes the state now, or queues the work if a full disk blocks the group's earlier work. */
   private void inOrder(StateMachineHandle handle, ApplierWork work) {
     if (handle.blocked.isEmpty()) {
       change(handle, work, taken);
@@ -219,7 +220,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     handle.blocked.refused(work, clock.nanoTime());
   }
 
-  /** Applies the entries, together with those queued directly behind them, up to one page. */
+  /** Applies the entries and those queued directly behind them, up to {@link #PAGE_BYTES}. */
   private void apply(
       StateMachineHandle handle, ApplierWork.Apply first, Deque<ApplierWork> following) {
     List<Entry> entries = first.entries();
@@ -323,7 +324,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
         byte[] result = call.ask(handle.machine, query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The lease ended during the read, so another leader may have committed newer writes
-          // (H5).
+          // (hazard H5).
           replies.notApplied(call, ErrorCode.ERROR_CODE_NOT_LEADER, "the leader's lease ran out");
           continue;
         }
@@ -352,7 +353,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   }
 
   /**
-   * Answers queries and blocked commands whose timeout has passed; returns the nanoseconds until
+   * Fails the queries and blocked commands that have timed out, and returns the nanoseconds until
    * the next timeout.
    */
   private long expireWaiting() {
@@ -472,7 +473,9 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     }
   }
 
-  /** Reports the state machine's position and next wake-up to the loop, if they changed. */
+  /**
+   * Reports the applied position and the next scheduled command to the event loop, if they changed.
+   */
   private void publish(StateMachineHandle handle) {
     if (handle.failure != null) {
       return;
@@ -497,7 +500,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     if (handle.loopWaits || (wake.isPresent() && !sameWake)) {
       listener.onEvent(event);
     } else {
-      // The loop does not need this now, and waking a parked thread is expensive.
+      // The event is not urgent, and waking the parked event loop is expensive.
       listener.onQuietEvent(event);
     }
   }
@@ -577,7 +580,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Visit<?> visit ->
           visit.answer().completeExceptionally(new IllegalStateException(reason));
       case ApplierWork.Open open -> close(open.handle(), reason);
-      default -> {} // no request waits for it
+      default -> {} // no request is waiting for this work
     }
   }
 }

@@ -10,29 +10,34 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Work that the loop submits to the applier, done in order within a group. */
+/**
+ * A task that the node's event loop submits to the {@link Applier}, which runs the state machines
+ * on another thread. The tasks of one group run in submission order.
+ */
 public sealed interface ApplierWork {
 
-  /** Work for the open state machine of one group. */
+  /** A task for the open state machine of one group. */
   sealed interface OfGroup extends ApplierWork {
     int group();
   }
 
   /**
-   * Apply committed entries that follow the previous ones.
+   * Applies the next committed entries.
    *
-   * @param proposals the entries that were proposed on this node, ascending
+   * @param proposals the entries that were proposed on this node, in index order
    */
   record Apply(
       int group, List<Entry> entries, List<PendingProposals.Proposal> proposals, long bytes)
       implements OfGroup {}
 
   /**
-   * Answer queries from a state that has applied {@code minIndex}.
+   * Answers queries from a state that has applied {@code minIndex}.
    *
-   * @param leaseEndNanos the state must be read before this time (H5); {@link Long#MAX_VALUE}
-   *     without a lease
-   * @param groupMillis the time that expiry times are compared with
+   * @param leaseEndNanos the end of the leader's read lease, before which the state must be read
+   *     (hazard H5 in docs/internals/hazards.md), or {@link Long#MAX_VALUE} if the queries do not
+   *     rely on a lease
+   * @param groupMillis the group's replicated wall-clock time, against which expiry times are
+   *     checked
    */
   record Query(
       int group,
@@ -43,23 +48,34 @@ public sealed interface ApplierWork {
       long groupMillis)
       implements OfGroup {}
 
-  /** Replace the state by the snapshot in this folder. */
+  /**
+   * Replaces the state with the snapshot in {@code directory}, whose log position is {@code base}.
+   */
   record Install(int group, SnapshotMeta base, String directory) implements OfGroup {}
 
+  /** Writes a checkpoint of the state into the directory {@code staging}. */
   record Checkpoint(int group, String staging) implements OfGroup {}
 
-  /** Make the state durable. {@code whole}: all of it, now. */
+  /**
+   * Makes the state durable.
+   *
+   * @param whole whether to wait until the entire state is durable, instead of only starting a
+   *     flush
+   */
   record Flush(int group, boolean whole) implements OfGroup {}
 
-  /** Add each replica's state hash and the applied index it belongs to. */
+  /** Adds each replica's state hash and the corresponding applied index to a status message. */
   record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer)
       implements ApplierWork {}
 
-  /** Run a function that leaves the state as it is, between two applies. */
+  /** Runs a read-only function on the state machine, between two batches of entries. */
   record Visit<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> answer)
       implements OfGroup {
 
-    /** A failure concerns only the caller. A failed disk shows itself at the next apply. */
+    /**
+     * Runs the function. An exception fails only this task's future, because the next apply detects
+     * a failed disk anyway.
+     */
     void run(StateMachineHandle handle) {
       T result;
       try {
@@ -75,18 +91,18 @@ public sealed interface ApplierWork {
     }
   }
 
-  /** Take over the state machine of a replica that was opened. */
+  /** Hands the state machine of a newly opened replica to the applier. */
   record Open(StateMachineHandle handle) implements ApplierWork {}
 
   /**
-   * Answer the group's waiting requests and close its state machine, without a flush.
+   * Fails the group's waiting requests and closes its state machine, without a flush.
    *
    * @param then runs on the applier's thread, after the group's last event
    */
   record Close(int group, Runnable then) implements OfGroup {}
 
   /**
-   * Flush every state machine before the node stops.
+   * Flushes every state machine before the node stops.
    *
    * @param then runs on any thread, after the last flush
    */

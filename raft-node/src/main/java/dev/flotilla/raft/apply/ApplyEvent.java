@@ -7,27 +7,30 @@ import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.util.Optional;
 
 /**
- * Reports from the applier and the snapshot worker to the loop. They are never dropped, because a
- * replica would wait for a lost one forever.
+ * A notification to the node's event loop from the {@link Applier}, which runs the state machines,
+ * or from the {@link SnapshotWorker}. Events are never dropped, because a replica would wait
+ * forever for a lost one.
  */
 public sealed interface ApplyEvent {
 
   interface Listener {
     void onEvent(ApplyEvent event);
 
-    /** Adds an event without waking the loop. */
+    /** Queues an event without waking the event loop. */
     void onQuietEvent(ApplyEvent event);
   }
 
+  /** An event that concerns the replica of one group. */
   sealed interface OfReplica extends ApplyEvent {
     int group();
   }
 
   /**
-   * The state machine's position.
+   * Reports the state machine's applied position.
    *
-   * @param bytes size of the entries applied since the last such event, which frees room in the
-   *     apply window
+   * @param bytes the size of the entries applied since the last such event; the event loop may
+   *     submit that many more bytes
+   * @param wake the next command that the state machine has scheduled for itself, if any
    */
   record Applied(int group, AppliedPosition position, long bytes, Optional<Wake> wake)
       implements OfReplica {}
@@ -37,10 +40,13 @@ public sealed interface ApplyEvent {
   /** The disk is too full to flush the state machine. Nothing is lost; the log is not compacted. */
   record FlushFailed(int group, String reason) implements OfReplica {}
 
-  /** The snapshot at {@code base} has replaced the state. */
+  /** The snapshot at log position {@code base} has replaced the state. */
   record Installed(int group, SnapshotMeta base) implements OfReplica {}
 
-  /** No stored snapshot is new enough: write a checkpoint into {@code staging}. */
+  /**
+   * Requests a checkpoint in the directory {@code staging}, because no stored snapshot is new
+   * enough for the peer.
+   */
   record CheckpointWanted(int group, int peer, String staging) implements OfReplica {}
 
   record CheckpointTaken(int group, String staging, AppliedPosition position)
@@ -55,16 +61,19 @@ public sealed interface ApplyEvent {
 
   record SnapshotSent(int group, int peer, boolean success, long index) implements OfReplica {}
 
-  /** Whether the disk has room to apply entries; initially true. */
+  /** Reports whether the disk has enough space to apply entries, which is initially assumed. */
   record DiskSpaceChanged(int group, boolean hasSpace) implements OfReplica {}
 
-  /** The state machine threw an exception: its replica must stop (H30). */
+  /**
+   * The state machine threw an exception: its replica must stop (hazard H30 in
+   * docs/internals/hazards.md).
+   */
   record MachineFailed(int group, String reason, Throwable cause) implements OfReplica {}
 
   /**
-   * The disk failed: the node must stop.
+   * The disk failed, so the node must stop.
    *
-   * @param damagedGroup the group whose state is damaged; 0 for none
+   * @param damagedGroup the group whose state is damaged, or 0 if there is none
    */
   record StorageFailed(String doing, int damagedGroup, Throwable cause) implements ApplyEvent {}
 

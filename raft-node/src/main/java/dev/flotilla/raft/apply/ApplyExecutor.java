@@ -6,21 +6,21 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Does the work of a node's state machines. The work of one group is done in the order of its
- * submission, and by one worker at a time.
+ * Runs the tasks of a node's state machines outside the node's event loop. The tasks of one group
+ * run in submission order, on one worker at a time.
  */
 public interface ApplyExecutor {
 
-  /** What one thread runs. */
+  /** The work of one thread, which calls {@link #pass} repeatedly. */
   interface Worker {
-    /** Sets what wakes the thread. */
+    /** Sets the callback that wakes the thread when work arrives. */
     void onWork(Runnable action);
 
-    /** Does queued work; returns the nanoseconds until the next call is due. */
+    /** Runs queued tasks, and returns the nanoseconds until the next call is due. */
     long pass();
   }
 
-  /** With one worker, the work of all groups is done in one order. */
+  /** Creates an executor. With a single worker, all groups share one queue. */
   static ApplyExecutor of(
       int workers, Clock clock, ApplyEvent.Listener listener, NodeMetrics metrics) {
     return workers == 1
@@ -28,11 +28,17 @@ public interface ApplyExecutor {
         : new ParallelAppliers(workers, clock, listener, metrics);
   }
 
-  /** The loop's thread only. Any thread may submit a query to a group that is open. */
+  /**
+   * Queues a task. Only the event loop may call this method, except that any thread may submit a
+   * query to an open group.
+   */
   void submit(ApplierWork work);
 
   List<? extends Worker> workers();
 
-  /** Answers the remaining requests and closes the state machines. Called after the last pass. */
+  /**
+   * Fails the remaining requests and closes the state machines. Called after the workers have
+   * stopped.
+   */
   void close();
 }

@@ -13,23 +13,27 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs tasks, one per group, on a few workers: each task on one worker at a time, in the order in
- * which they became ready. Thread-safe. It has no threads, so the simulator runs it too.
+ * Schedules recurring tasks, one per Raft group, on a few workers. Each task runs on one worker at
+ * a time, and tasks run in the order in which they became ready. The scheduler is thread-safe but
+ * creates no threads, so it also works in deterministic simulation.
  *
- * <p>A typical turn of a task takes less time than waking a thread, so an ordinary thread pool
- * would spend more on wake-ups than on work. Here only a quarter of the workers start at once. The
- * others start when something has waited for {@link #MAX_WAIT_NANOS}, because the running ones wait
- * for the disk or cannot keep up. One idle worker, the watcher, checks that on a timer, and only
- * while tasks compete. A worker stops when no task is ready.
+ * <p>A typical run of a task takes less time than waking a thread, so an ordinary thread pool would
+ * spend more on wake-ups than on work. Here only a quarter of the workers start immediately. The
+ * others start when a task or reply has waited for {@link #MAX_WAIT_NANOS}, because the running
+ * workers are blocked on the disk or cannot keep up. One idle worker, the watchdog, checks for this
+ * on a timer, and only while tasks compete. A worker becomes idle when no task is ready.
  *
- * <p>Replies of consecutive turns are flushed together, so that they share messages. They wait here
- * and not with a worker, which may block in its next turn.
+ * <p>The client replies of consecutive runs are flushed together, so that they share network
+ * messages. The scheduler buffers the replies itself, because a worker may block in its next run.
  */
 final class ApplyScheduler {
-  /** How long a task or a reply waits for a worker that is in another task's turn. */
+  /** How long a task or a reply may wait for a worker that is running another task. */
   static final long MAX_WAIT_NANOS = 1_000_000L;
 
-  /** The watcher stays this long after it was last needed, because waking it costs more. */
+  /**
+   * How long the watchdog keeps polling after it was last needed, which is cheaper than waking it
+   * again.
+   */
   static final long WATCH_NANOS = 20 * MAX_WAIT_NANOS;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -41,7 +45,7 @@ final class ApplyScheduler {
     /** Whether the task is ready or running. */
     boolean scheduled;
 
-    /** Whether work has arrived since the task's turn began. */
+    /** Whether work has arrived since the task's last run began. */
     boolean signalled;
 
     long readyNanos;
@@ -55,7 +59,7 @@ final class ApplyScheduler {
 
   private enum State {
     IDLE,
-    /** Will take a task or become idle, without blocking before. */
+    /** The worker is about to take a task or become idle, and will not block before that. */
     BETWEEN_TURNS,
     IN_TURN
   }
@@ -66,7 +70,7 @@ final class ApplyScheduler {
   private final int eagerWorkers;
   private final ArrayDeque<Task> ready = new ArrayDeque<>();
 
-  /** Tasks that have asked for a later turn. None is due before {@link #firstDueNanos}. */
+  /** The tasks that have requested a later run. None is due before {@link #firstDueNanos}. */
   private final Set<Task> timed = new LinkedHashSet<>();
 
   private long firstDueNanos = NEVER;
@@ -78,7 +82,9 @@ final class ApplyScheduler {
   private long busySinceNanos;
 
   /**
-   * @param busyNanos counts the time in which at least one task was running
+   * Creates a scheduler.
+   *
+   * @param busyNanos accumulates the time during which at least one task was running
    */
   ApplyScheduler(int workerCount, Clock clock, AtomicLong busyNanos) {
     this.clock = clock;
@@ -94,16 +100,18 @@ final class ApplyScheduler {
   }
 
   /**
-   * @param turn does the task's work, and returns the nanoseconds until its next turn is due
-   * @param replies what a turn answers; the scheduler flushes it
-   * @return signals that the task has work
+   * Registers a task.
+   *
+   * @param turn does the task's work, and returns the nanoseconds until its next run is due
+   * @param replies collects the task's client replies, which the scheduler flushes
+   * @return a callback that signals that the task has work
    */
   Runnable register(LongSupplier turn, ReplyOutbox replies) {
     Task task = new Task(turn, replies);
     return () -> wake(signal(task));
   }
 
-  /** Called after the last pass. */
+  /** Flushes the remaining replies after the workers have stopped. */
   synchronized void flushReplies() {
     unflushed.flush();
   }
@@ -130,7 +138,10 @@ final class ApplyScheduler {
     ready.add(task);
   }
 
-  /** Returns an idle worker that must be woken, to start or to become the watcher. */
+  /**
+   * Returns an idle worker that must be woken to run a task or to become the watchdog, or null if
+   * none is needed or available.
+   */
   private @Nullable Worker recruit(long nowNanos) {
     if (ready.isEmpty() && unflushed.isEmpty() && timed.isEmpty()) {
       return null;
@@ -142,7 +153,7 @@ final class ApplyScheduler {
       if (worker.state == State.BETWEEN_TURNS) {
         free++;
       } else if (worker.state == State.IN_TURN) {
-        // A worker in a long turn probably waits for the disk, and another takes its place.
+        // A worker in a long run is probably blocked on the disk, so another takes its place.
         running += nowNanos - worker.turnNanos < MAX_WAIT_NANOS ? 1 : 0;
       } else if (idle == null || idle == watcher) {
         idle = worker;
@@ -156,7 +167,7 @@ final class ApplyScheduler {
       return idle;
     }
     if (free > 0) {
-      return null; // it recruits when it begins its turn
+      return null; // the free worker repeats this check when it starts a task
     }
     watchUntilNanos = nowNanos + WATCH_NANOS;
     if (watcher != null) {
@@ -173,7 +184,7 @@ final class ApplyScheduler {
     }
   }
 
-  /** Returns whether a task has become ready. */
+  /** Queues the delayed tasks that are due, and returns whether any became ready. */
   private boolean enqueueDue(long nowNanos) {
     if (nowNanos < firstDueNanos) {
       return false;
@@ -194,13 +205,13 @@ final class ApplyScheduler {
     return ready.size() > before;
   }
 
-  /** How long the first ready task, or the first reply, has waited. */
+  /** Returns how long the oldest ready task or unflushed reply has waited. */
   private long waitedNanos(long nowNanos) {
     long task = ready.isEmpty() ? 0 : nowNanos - ready.getFirst().readyNanos;
     return unflushed.isEmpty() ? task : Math.max(task, nowNanos - unflushedSinceNanos);
   }
 
-  /** The time until an idle worker's next pass. */
+  /** Returns how long an idle worker may sleep. */
   private long idleNanos(Worker worker, long nowNanos) {
     long untilDue = timed.isEmpty() ? NEVER : Math.max(0, firstDueNanos - nowNanos);
     if (worker != watcher) {
@@ -254,7 +265,7 @@ final class ApplyScheduler {
     volatile Runnable wakeUp = () -> {};
     State state = State.IDLE;
 
-    /** When its turn began. */
+    /** The time at which the worker's current run began. */
     long turnNanos;
 
     @Override
@@ -262,7 +273,7 @@ final class ApplyScheduler {
       wakeUp = action;
     }
 
-    /** Runs at most one turn. */
+    /** Runs at most one task. */
     @Override
     public long pass() {
       Task task;

@@ -10,8 +10,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Entries and snapshots that one state machine cannot apply because the disk is full, in order. The
- * applier's thread only. Bounded by the apply window.
+ * The queue of entries and snapshots that one state machine cannot apply because the disk is full.
+ * The queue is bounded, because the node limits how many entries are submitted but not yet applied.
+ * Confined to the thread that runs the state machine.
  */
 final class BlockedApplies {
   private static final long RETRY_NANOS = 100_000_000L;
@@ -32,7 +33,9 @@ final class BlockedApplies {
     queue.addLast(work);
   }
 
-  /** Nanoseconds until the next retry; {@link Long#MAX_VALUE} when nothing is blocked. */
+  /**
+   * Returns the nanoseconds until the next retry, or {@link Long#MAX_VALUE} if nothing is blocked.
+   */
   long untilRetryNanos(long nowNanos) {
     return queue.isEmpty() ? Long.MAX_VALUE : Math.max(0, retryNanos - nowNanos);
   }
@@ -41,7 +44,9 @@ final class BlockedApplies {
     return queue.removeFirst();
   }
 
-  /** The work behind the first, so that several entries can be applied in one call. */
+  /**
+   * Returns the live queue of remaining work, so that several entries can be applied in one call.
+   */
   Deque<ApplierWork> rest() {
     return queue;
   }
@@ -53,8 +58,8 @@ final class BlockedApplies {
   }
 
   /**
-   * Answers commands whose timeout has passed with UNKNOWN: they are committed and will be applied.
-   * Returns the next deadline.
+   * Replies to timed-out commands with the outcome UNKNOWN, because they are committed and will
+   * still be applied. Returns the next deadline.
    */
   long expire(long nowNanos, ReplyOutbox replies) {
     long nextNanos = Long.MAX_VALUE;

@@ -8,7 +8,10 @@ import dev.flotilla.raft.request.CommandFrame;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Converts a page of log entries for a state machine, and checks what it made of them. */
+/**
+ * Converts a page (a batch of consecutive log entries) to the form that a state machine takes, and
+ * checks that the state machine has applied all of it.
+ */
 public final class EntryPages {
   private EntryPages() {}
 

@@ -13,9 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Gives each group an {@link Applier} of its own, which an {@link ApplyScheduler} runs on any of
- * its workers. A group that waits for the disk thus occupies one worker, and no other group is
- * queued behind it.
+ * Applies the entries of different groups in parallel. Each group has a separate {@link Applier},
+ * which an {@link ApplyScheduler} runs on any of its workers. A group that waits for the disk thus
+ * occupies one worker, and no other group is queued behind it.
  */
 final class ParallelAppliers implements ApplyExecutor {
   private final Clock clock;
@@ -23,7 +23,10 @@ final class ParallelAppliers implements ApplyExecutor {
   private final NodeMetrics metrics;
   private final ApplyScheduler scheduler;
 
-  /** The loop adds an applier. The worker that has closed its state machine removes it. */
+  /**
+   * The appliers by group. The node's event loop adds an applier, and the worker that closes its
+   * state machine removes it.
+   */
   private final Map<Integer, Applier> appliers = new ConcurrentHashMap<>();
 
   ParallelAppliers(int workers, Clock clock, ApplyEvent.Listener listener, NodeMetrics metrics) {
@@ -75,7 +78,10 @@ final class ParallelAppliers implements ApplyExecutor {
     applier(close.group()).submit(new ApplierWork.Close(close.group(), closed));
   }
 
-  /** Each applier gets a builder of its own, because builders are not thread-safe. */
+  /**
+   * Collects the status of all replicas. Each applier gets a separate builder, because builders are
+   * not thread-safe.
+   */
   private void status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer) {
     List<CompletableFuture<NodeStatus>> parts = new ArrayList<>();
     for (ReplicaStatus replica : status.getReplicasList()) {
@@ -99,7 +105,7 @@ final class ParallelAppliers implements ApplyExecutor {
 
   private void drain(Runnable then) {
     List<Applier> all = List.copyOf(appliers.values());
-    // One more for this call, so that a node without groups ends too.
+    // This call counts as one more, so that a node without groups also completes.
     AtomicInteger left = new AtomicInteger(all.size() + 1);
     Runnable flushed =
         () -> {

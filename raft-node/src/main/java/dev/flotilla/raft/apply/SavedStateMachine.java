@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keeps a {@link SimpleStateMachine} on disk, in one file, {@code STATE}. Each write replaces the
- * whole file, so a crash leaves the old state or the new one.
+ * Adapts an in-memory {@link SimpleStateMachine} to {@link StateMachine} by saving it in one file,
+ * {@code STATE}. Each write replaces the whole file, so a crash leaves the old state or the new
+ * one.
  *
- * <p>Format: CRC32C of the rest (4 bytes); index, term, clock (8 bytes each); the saved state.
+ * <p>The file contains the CRC32C of the rest (4 bytes); the applied index, its term and the latest
+ * entry timestamp (8 bytes each); and the saved state.
  */
 public final class SavedStateMachine implements StateMachine {
   private static final String FILE = "/STATE";

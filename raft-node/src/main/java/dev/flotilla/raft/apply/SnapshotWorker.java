@@ -20,11 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds, checksums, sends and receives snapshots on its own thread, so that neither the loop nor
- * the applier waits (H26). The only user of the groups' {@link SnapshotStore}s.
+ * Finds, checksums, sends and receives snapshots on a dedicated thread, so that neither the node's
+ * event loop nor the state machines wait (hazard H26 in docs/internals/hazards.md). This worker is
+ * the only user of the groups' {@link SnapshotStore}s.
  *
- * <p>When no stored snapshot is new enough for a peer, the worker creates a staging folder, the
- * applier writes a checkpoint there, and the worker publishes and sends it.
+ * <p>When no stored snapshot is new enough for a peer, the worker creates a staging directory and
+ * the state machine writes a checkpoint there. The worker then publishes the checkpoint (checksums
+ * it and adds it to the store as a snapshot) and sends it. A snapshot's {@code base} is its log
+ * position.
  */
 public final class SnapshotWorker implements SnapshotExchange.Listener {
   private static final Logger log = LoggerFactory.getLogger(SnapshotWorker.class);
@@ -38,8 +41,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   private final ArrayDeque<Runnable> jobs = new ArrayDeque<>();
 
   /**
-   * The checkpoints that are being checksummed, at most one for each group. They take turns with
-   * the transfers, which would time out while a large one is read at once.
+   * The checkpoints that are being checksummed, at most one per group. Checksumming is interleaved
+   * with the transfers, which would time out if a large checkpoint were read in one go.
    */
   private final ArrayDeque<Publication> publications = new ArrayDeque<>();
 
@@ -68,7 +71,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     exchange.onWork(action);
   }
 
-  /** Finds or creates a snapshot at {@code minIndex} or later, for a peer. */
+  /** Finds or creates a snapshot at {@code minIndex} or later, and sends it to a peer. */
   public void find(int group, int peer, long term, long minIndex) {
     add(() -> sendOrStage(group, peer, term, minIndex));
   }
@@ -83,7 +86,10 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     });
   }
 
-  /** Ends the group's work without a report. Must be called on this worker's thread. */
+  /**
+   * Cancels the group's work without notifying the listener. Must be called on this worker's
+   * thread.
+   */
   public void unregister(int group) throws IOException {
     exchange.unregister(group);
     for (Publication publication : List.copyOf(publications)) {
@@ -103,7 +109,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   /**
-   * The log begins after {@code index}: no peer and no restart can continue from older snapshots.
+   * Deletes the snapshots before {@code index}, up to which the log was compacted. Neither a peer
+   * nor a restart could continue from them.
    */
   public void compacted(int group, long index) {
     if (exchange.store(group).hasUnusedBefore(index)) {
@@ -111,12 +118,14 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     }
   }
 
-  /** The state machine has installed the snapshot at {@code index}: older ones can be deleted. */
+  /**
+   * Deletes the snapshots before the one at {@code index}, which the state machine has installed.
+   */
   public void installed(int group, long index) {
     add(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
   }
 
-  /** Runs file work on this worker's thread, after all earlier jobs. Any thread. */
+  /** Runs a file operation on this worker's thread, after all earlier tasks. Thread-safe. */
   public void add(Runnable job) {
     synchronized (jobs) {
       jobs.add(job);
@@ -124,7 +133,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     wakeUp.run();
   }
 
-  /** Does queued work; returns the nanoseconds until the next call is due. */
+  /** Runs queued work, and returns the nanoseconds until the next call is due. */
   public long pass() {
     if (failed) {
       return Long.MAX_VALUE;
@@ -139,7 +148,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       long waitNanos = exchange.pass();
       return publications.isEmpty() ? waitNanos : 0;
     } catch (UncheckedIOException e) {
-      // After a disk failure nothing on the disk is retried (H32).
+      // After a disk failure nothing on the disk is retried (hazard H32).
       failed = true;
       listener.onEvent(new ApplyEvent.StorageFailed("snapshots", 0, e));
       return Long.MAX_VALUE;
@@ -164,7 +173,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: no folder for a checkpoint", group, e);
-      // Names the peer: it does not wait for a checkpoint yet, and the core must try again (H43).
+      // Report a failed transfer to this peer, which is not yet recorded as waiting for a
+      // checkpoint, so that the leader tries again (hazard H43).
       sent(group, peer, false, 0);
     }
   }
@@ -209,7 +219,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       pruning.run();
     } catch (IOException e) {
       throwIfDiskFailed(e);
-      // The next snapshot deletes them.
+      // The old snapshots are deleted when the next one is published.
       log.warn("group {}: old snapshots not deleted", group, e);
     }
   }
@@ -220,7 +230,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       disk.deleteRecursively(staging);
     } catch (IOException e) {
       throwIfDiskFailed(e);
-      // The store deletes remaining staging folders at the next start.
+      // The store deletes remaining staging directories at the next start.
       log.warn("staging folder {} not deleted", staging, e);
     }
   }

@@ -9,8 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applier's data about one group's state machine. The applier's thread only, unless stated
- * otherwise.
+ * A group's state machine, with the bookkeeping of the {@link Applier} that runs it and reports its
+ * progress to the node's event loop. Confined to the applier's thread, unless stated otherwise.
  */
 public final class StateMachineHandle {
   public final int group;
@@ -23,23 +23,28 @@ public final class StateMachineHandle {
 
   final BlockedApplies blocked = new BlockedApplies();
 
-  /** Whether the loop has been notified that the disk is full. */
+  /** Whether the event loop has been notified that the disk is full. */
   boolean waitsForSpace;
 
-  /** The position last reported to the loop. */
+  /** The position last reported to the event loop. */
   public AppliedPosition published;
 
+  /** The state machine's next scheduled command, as last reported to the event loop. */
   Optional<Wake> publishedWake = Optional.empty();
 
-  /** Bytes applied since the last report to the loop. */
+  /** The number of bytes applied since the last report to the event loop. */
   long unpublishedBytes;
 
+  /** Whether the applier must check for progress to report after its current batch of work. */
   boolean touched;
 
-  /** Why this state machine is no longer called. */
+  /** The reason why this state machine is no longer called, or null if it has not failed. */
   @Nullable String failure;
 
-  /** Set by the loop when it waits for progress. Any thread. */
+  /**
+   * Whether the event loop must be woken when entries are applied. Set by the event loop, and
+   * accessible from any thread.
+   */
   public volatile boolean loopWaits;
 
   public StateMachineHandle(int group, String name, StateMachine machine, GroupMetrics metrics) {

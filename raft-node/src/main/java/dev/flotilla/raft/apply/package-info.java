@@ -1,12 +1,14 @@
 /**
- * The slow work, kept off the loop's thread so that it delays no heartbeat (H26): {@link
- * dev.flotilla.raft.apply.Applier} calls the state machines, {@link
- * dev.flotilla.raft.apply.SnapshotWorker} stores and transfers snapshots. The loop submits work;
- * they report {@link dev.flotilla.raft.apply.ApplyEvent}s. The threads share nothing else.
+ * Asynchronous apply and snapshotting, which keep slow work off the Raft event loop so that it
+ * cannot delay heartbeats (H26 in docs/internals/hazards.md). {@link
+ * dev.flotilla.raft.apply.Applier} calls the state machines, and {@link
+ * dev.flotilla.raft.apply.SnapshotWorker} stores and transfers snapshots. The event loop submits
+ * work, and the workers report {@link dev.flotilla.raft.apply.ApplyEvent}s. The threads share
+ * nothing else.
  *
- * <p>With several threads for state machines, each group has an applier of its own ({@code
- * ParallelAppliers}), and {@code ApplyScheduler} decides which thread runs it. "The applier's
- * thread" is then the one whose turn it is.
+ * <p>With several apply threads, each group has a separate applier ({@code ParallelAppliers}), and
+ * {@code ApplyScheduler} decides which thread runs it. "The applier's thread" then means the thread
+ * that is currently running that applier.
  */
 @NullMarked
 package dev.flotilla.raft.apply;

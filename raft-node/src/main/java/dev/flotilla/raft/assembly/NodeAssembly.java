@@ -29,7 +29,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The one {@link NodeProvider}. */
+/**
+ * Wires up and starts a Raft node; the only implementation of {@link NodeProvider}. {@link #start}
+ * uses the caller's disk and transport, whereas {@link #serve} opens a data directory and starts a
+ * gRPC server. The node's incarnation is the random id of its data directory, which changes when
+ * the disk is replaced.
+ */
 public final class NodeAssembly implements NodeProvider {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
@@ -102,7 +107,10 @@ public final class NodeAssembly implements NodeProvider {
         folder -> new SavedStateMachine(disk, folder, group.stateMachine().get()));
   }
 
-  /** While a thread may still use the files, the directory stays locked. */
+  /**
+   * Stops the threads and closes the resources. If a thread does not stop, the directory stays
+   * locked, because the thread may still use the files.
+   */
   private static void stop(@Nullable NodeThreads threads, Deque<AutoCloseable> resources) {
     if (threads != null && !threads.stop()) {
       return;

@@ -22,11 +22,15 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads that run the passes of one node. */
+/**
+ * The threads of one node: the event loop, the appliers that run the state machines, the snapshot
+ * worker and the WAL's file thread. Each thread repeatedly calls a pass, which is one iteration of
+ * its component's work.
+ */
 final class NodeThreads {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
-  /** Time for each thread to finish its pass when the node stops. */
+  /** How long each thread may take to finish its pass when the node stops. */
   private static final long JOIN_MILLIS = 5_000;
 
   final NodeRuntime runtime;
@@ -83,12 +87,12 @@ final class NodeThreads {
   }
 
   /**
-   * Returns whether all threads have ended. While one may still use the files, the directory stays
-   * locked too.
+   * Stops the threads, and returns whether all have ended. If not, the caller must keep the data
+   * directory locked, because a thread may still use the files.
    */
   boolean stop() {
     threads.forEach(AgentRunner::stop);
-    // The first thread that does not end decides, so a hanging disk costs one wait, not one each.
+    // Stop waiting at the first timeout, so that a hung disk does not cost one wait per thread.
     boolean ended = threads.stream().allMatch(thread -> thread.join(JOIN_MILLIS));
     env.transport().close();
     if (!ended) {

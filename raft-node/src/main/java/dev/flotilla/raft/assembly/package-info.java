@@ -1,4 +1,7 @@
-/** Puts a node together: recovers it, gives its parts their threads, and may serve it over gRPC. */
+/**
+ * The composition root of a Raft node: recovers the node from disk, starts the threads of its
+ * components, and optionally serves it over gRPC.
+ */
 @NullMarked
 package dev.flotilla.raft.assembly;
 

@@ -28,10 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checkpoints that backups are reading, in {@code checkpoints/ID}. Their files are hard links,
- * so one costs the space of the files that the state has replaced since. It is deleted when it is
- * closed, when its reader has been silent for a minute, when the disk runs low, and at the next
- * start. Thread-safe; calls wait for the disk.
+ * The state machine checkpoints that backups are reading, in {@code checkpoints/ID}. A checkpoint
+ * consists of hard links, so it costs only the space of the files that the state has replaced
+ * since. A checkpoint is deleted when it is closed, when it has been unused for a minute, when disk
+ * space runs low, and at the next start. This class is thread-safe, and its methods block on disk
+ * I/O.
  */
 public final class PinnedCheckpoints {
   private static final Logger log = LoggerFactory.getLogger(PinnedCheckpoints.class);
@@ -46,7 +47,9 @@ public final class PinnedCheckpoints {
   private static final class Pin {
     final int group;
 
-    /** Null while the state machine writes it. */
+    /**
+     * The checkpoint's metadata, or null while the state machine is still writing the checkpoint.
+     */
     @Nullable OpenedCheckpoint description;
 
     long usedNanos;
@@ -67,8 +70,10 @@ public final class PinnedCheckpoints {
   private final SortedMap<Long, Pin> pins = new TreeMap<>();
 
   /**
-   * @param minFreeBytes with less free space the node keeps no checkpoint
-   * @param files runs the file work after a state machine has written a checkpoint
+   * Deletes the checkpoints that an earlier process has left.
+   *
+   * @param minFreeBytes the free disk space below which the node keeps no checkpoints
+   * @param files runs the file operations after a state machine has written a checkpoint
    */
   public PinnedCheckpoints(
       BackupHandler node, NodeEnvironment env, long minFreeBytes, Executor files)
@@ -179,7 +184,7 @@ public final class PinnedCheckpoints {
     }
   }
 
-  /** Opens only what the checkpoint lists, so no name leads out of its folder. */
+  /** Opens a file only if the checkpoint lists it, which prevents path traversal. */
   private DiskFile open(FileRange range, int maxBytes) throws IOException {
     int length = range.getLength();
     boolean within =
@@ -202,7 +207,7 @@ public final class PinnedCheckpoints {
     }
   }
 
-  /** Does nothing if the checkpoint is released already. */
+  /** Releases the checkpoint, unless it has already been released. */
   public void close(long id) {
     synchronized (this) {
       Pin pin = pins.get(id);
@@ -213,7 +218,10 @@ public final class PinnedCheckpoints {
     delete(id);
   }
 
-  /** Releases the checkpoints of silent readers, and all on a disk that runs low. Call it often. */
+  /**
+   * Releases the idle checkpoints, or all checkpoints if disk space is low. Must be called
+   * frequently.
+   */
   public void expire() throws IOException {
     boolean low = count() > 0 && disk.usableBytes() < minFreeBytes;
     long nowNanos = clock.nanoTime();

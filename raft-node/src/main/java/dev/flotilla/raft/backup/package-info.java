@@ -1,4 +1,7 @@
-/** Checkpoints that a node keeps while a backup reads them. */
+/**
+ * Checkpoint pinning for online backups: a node retains a checkpoint of a state machine while a
+ * backup reads it.
+ */
 @NullMarked
 package dev.flotilla.raft.backup;
 

@@ -1,8 +1,8 @@
 package dev.flotilla.raft.core;
 
 /**
- * The commit index, the index up to which the node may apply entries ({@code announcedIndex}), and
- * the applied index.
+ * Tracks a replica's progress from commit to apply: the commit index, the index up to which the
+ * node may apply entries ({@code announcedIndex}), and the applied index.
  *
  * <p>Invariant: {@code appliedIndex <= announcedIndex <= commitIndex}; none decreases. {@code
  * announcedIndex} never exceeds what is on this node's disk either: otherwise a crash could leave
@@ -31,7 +31,7 @@ final class Commitment {
     return appliedIndex;
   }
 
-  /** Returns whether the commit index grew. */
+  /** Raises the commit index to {@code index}, and returns whether it grew. */
   boolean advanceTo(long index, EntryLog log) {
     if (index <= commitIndex) {
       return false;
@@ -63,8 +63,8 @@ final class Commitment {
   }
 
   /**
-   * A snapshot replaces everything up to {@code index}. The node installs it before it applies
-   * later entries.
+   * Moves all three indexes to that of a received snapshot. The node installs the snapshot before
+   * it applies later entries.
    */
   void resetTo(long index) {
     if (index <= commitIndex) {

@@ -8,14 +8,18 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Membership changes (thesis 4.1, 4.3). A change of voters goes through a joint configuration,
- * which the leader leaves as soon as it is committed. A change of learners alone is a single entry:
- * learners are in no quorum. In an initialised group a new voter must first be a registered learner
- * (see {@link MembershipReconciler}): otherwise the group could not tell it from a replica that
- * lost its disk.
+ * Changes the membership by joint consensus (Raft thesis §4.1, §4.3). A change of voters goes
+ * through a joint configuration, which the leader leaves as soon as it is committed. A change of
+ * learners alone is a single entry: learners are in no quorum.
  *
- * <p>Only one change at a time, and none before the leader has committed an entry of its own term
- * (H45, H46). Counter-example for single-server changes:
+ * <p>An incarnation is a replica's random id, which changes when the replica loses its data; the
+ * membership registers the one valid incarnation of each node. A group is initialised once any
+ * member is registered. From then on a new voter must first be a registered learner (see {@link
+ * MembershipReconciler}): otherwise the group could not tell it from a replica that lost its disk.
+ *
+ * <p>Only one change may be in progress, and none may start before the leader has committed an
+ * entry of its own term (hazards H45, H46 in docs/internals/hazards.md). Counter-example for
+ * single-server changes:
  *
  * <pre>
  *   S1 leads term 1 of {1,2,3,4} and appends "add 5", uncommitted
@@ -26,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A commit in its own term proves to a leader that no such older change can still be committed.
  *
  * <p>A membership takes effect when it is appended, so a candidate always campaigns with the latest
- * membership of its log.
+ * membership of its log, called the effective membership.
  */
 final class ConfigChange {
   private final ReplicaState replica;
@@ -37,8 +41,8 @@ final class ConfigChange {
   private final RoleChange roles;
 
   /**
-   * Index of the last membership that this leader saw committed and acted on; -1 at the start of a
-   * term.
+   * The index of the last committed membership that this leader has acted on, or -1 at the start of
+   * a term.
    */
   private long settledIndex = -1;
 
@@ -99,7 +103,10 @@ final class ConfigChange {
     return isReady(target) ? null : Refusal.NOT_CAUGHT_UP;
   }
 
-  /** Whether the effective membership is committed, not joint, and this term has a commit. */
+  /**
+   * Returns whether the effective membership is committed and not joint, and an entry of this term
+   * is committed.
+   */
   boolean isSettled() {
     return replica.committedInTerm()
         && replica.memberships.effectiveIndex() <= replica.commitment.index()
@@ -107,10 +114,10 @@ final class ConfigChange {
   }
 
   /**
-   * Whether the target's voters can elect and commit right after the change. In an initialised
-   * group only votes of registered replicas count, and a replica that replaces a lost one votes
-   * only once its own log shows it as registered. So each new voter, and a quorum of the target,
-   * must be registered and hold the effective membership (H47, H48).
+   * Returns whether the target's voters can elect and commit right after the change. In an
+   * initialised group only votes of registered replicas count, and a replica that replaces a lost
+   * one votes only once its own log shows it as registered. So each new voter, and a quorum of the
+   * target, must be registered and hold the effective membership (hazards H47, H48).
    */
   boolean isReady(Membership target) {
     Membership current = replica.memberships.effective();
@@ -131,7 +138,10 @@ final class ConfigChange {
     replication.broadcast();
   }
 
-  /** The target itself, or the joint membership that comes before it. */
+  /**
+   * Returns the target itself if the voters do not change, or else the joint membership that leads
+   * to it.
+   */
   static Membership firstStep(Membership current, Membership target) {
     if (current.voters().equals(target.voters())) {
       return target;
@@ -145,7 +155,7 @@ final class ConfigChange {
     return new Membership(target.voters(), current.voters(), learners, learnersNext, members);
   }
 
-  /** The membership that follows a joint one. */
+  /** Returns the membership that follows a joint one. */
   static Membership leave(Membership joint) {
     TreeSet<Integer> learners = new TreeSet<>(joint.learners());
     learners.addAll(joint.learnersNext());
@@ -185,8 +195,8 @@ final class ConfigChange {
   }
 
   /**
-   * A leader outside the new configuration leads until that is committed (thesis 4.2.2). It then
-   * tells its best follower to campaign at once, and steps down.
+   * Tells the most up-to-date follower to campaign immediately, and steps down. A leader outside
+   * the new configuration does so only once that configuration is committed (Raft thesis §4.2.2).
    */
   private void stepDown() {
     Progress successor = transfer.bestFollower();

@@ -3,22 +3,23 @@ package dev.flotilla.raft.core;
 import java.util.List;
 
 /**
- * A replica's state as one value, for status pages, metrics and invariant checks.
+ * An immutable view of a replica's Raft state, for status pages, metrics and invariant checks.
  *
- * @param leader 0 when unknown
- * @param lastChain checksum of the log up to its last entry; 0 when unknown
- * @param sinceLeaderContactNanos time since a leader was last heard; 0 on the leader itself, {@link
- *     Long#MAX_VALUE} when none ever was
- * @param leaseEndNanos monotonic time until which a leader answers reads without a quorum round; in
- *     the distant past when it has no lease
- * @param membership the effective one, committed or not
- * @param membershipIndex its log index, or the log's base if that is later
- * @param membershipTerm term of the entry at that index: of two replicas' memberships, the one with
- *     the higher term, then index, is newer
- * @param membershipSettled whether it is known to be committed, and not joint
- * @param incarnation of this replica
- * @param unknownPeerMessages messages since start that came from other replicas than the registered
- *     ones
+ * @param leader the leader's node id, or 0 if unknown
+ * @param base the position just before the log's first entry
+ * @param lastChain the chained checksum of the log up to its last entry, or 0 if unknown
+ * @param sinceLeaderContactNanos the time since the last message from a leader; 0 on the leader
+ *     itself, and {@link Long#MAX_VALUE} if there never was one
+ * @param leaseEndNanos the monotonic time until which a leader serves reads without contacting a
+ *     quorum; in the distant past if there is no lease
+ * @param membership the latest membership in the log, committed or not
+ * @param membershipIndex the membership's log index, or the index of {@code base} if that is later
+ * @param membershipTerm the term of the entry at that index; memberships are ordered by term, then
+ *     by index
+ * @param membershipSettled whether the membership is known to be committed and is not joint
+ * @param incarnation this replica's random id, which changes when the replica loses its data
+ * @param unknownPeerMessages the number of messages since startup whose sender's incarnation
+ *     differed from the one in the membership
  */
 public record CoreStatus(
     Role role,
@@ -46,11 +47,12 @@ public record CoreStatus(
     boolean transferring) {
 
   /**
-   * What the leader knows of one follower.
+   * The leader's view of one follower.
    *
-   * @param state probe, replicate, snapshot, or differs: its log and the leader's are not equal
-   * @param unknownIncarnation another replica that sends messages as this node and is ignored; 0
-   *     for none
+   * @param state {@code probe}, {@code replicate}, {@code snapshot}, or {@code differs} if the
+   *     follower's log checksum does not match the leader's
+   * @param unknownIncarnation an incarnation that sends messages as this node but is ignored,
+   *     because the membership records another, or 0 if there is none
    * @param caughtUp whether a learner could be promoted now
    */
   public record PeerStatus(

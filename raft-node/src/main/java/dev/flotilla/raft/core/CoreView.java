@@ -1,6 +1,9 @@
 package dev.flotilla.raft.core;
 
-/** What a roll call learns of a replica. It is right at any moment, also within a step. */
+/**
+ * A live, read-only view of the Raft state that is needed to answer a client's own ReadIndex-style
+ * quorum check. The view is accurate at any moment, even during {@link RaftCore#step}.
+ */
 public final class CoreView {
   private final ReplicaState replica;
 
@@ -12,7 +15,10 @@ public final class CoreView {
     return replica.term();
   }
 
-  /** Whether it leads, and its commit index covers all that earlier leaders have committed (H1). */
+  /**
+   * Returns whether this replica is the leader and its commit index covers all that earlier leaders
+   * have committed (hazard H1 in docs/internals/hazards.md).
+   */
   public boolean isEstablishedLeader() {
     return replica.isLeader() && replica.committedInTerm();
   }
@@ -21,7 +27,10 @@ public final class CoreView {
     return replica.commitment.index();
   }
 
-  /** The same object until it changes. */
+  /**
+   * Returns the latest membership in the log. The same instance is returned until the membership
+   * changes.
+   */
   public Membership membership() {
     return replica.memberships.effective();
   }

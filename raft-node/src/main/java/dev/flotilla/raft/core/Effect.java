@@ -2,23 +2,32 @@ package dev.flotilla.raft.core;
 
 import java.util.List;
 
-/** An instruction from a replica to its node, which carries them out in order. */
+/**
+ * An output of {@link RaftCore}: an instruction or notification for the hosting node, which carries
+ * out effects in the order in which they were emitted.
+ */
 public sealed interface Effect {
 
   enum SendTiming {
-    /** At once, in parallel with this node's own disk writes. */
+    /** The message is sent immediately, in parallel with this node's own disk writes. */
     IMMEDIATE,
-    /** Only after every Append and PersistHardState emitted before it is on disk. */
+    /**
+     * The message is sent only after every Append and PersistHardState emitted before it is on
+     * disk.
+     */
     AFTER_DURABLE
   }
 
   /**
    * Appends these entries to the log. If the first one's index is already in the log, that entry
-   * and everything after it are replaced: a conflicting tail is cut.
+   * and everything after it are replaced, which truncates a conflicting tail.
    */
   record Append(List<Entry> entries) implements Effect {}
 
-  /** Writes term and vote. These writes and Appends reach the disk in the order emitted (H13). */
+  /**
+   * Writes term and vote. These writes and Appends reach the disk in the order emitted (hazard H13
+   * in docs/internals/hazards.md).
+   */
   record PersistHardState(HardState hardState) implements Effect {}
 
   record Send(Message message, SendTiming when) implements Effect {}
@@ -38,15 +47,15 @@ public sealed interface Effect {
   /**
    * The read may be served from any state that has applied {@code index}.
    *
-   * @param leaseEndNanos for a read served on the lease: AFTER reading the state, check that the
-   *     monotonic clock has not reached this time, and do not answer if it has (H5); {@link
-   *     Long#MAX_VALUE} for a read that a quorum confirmed
+   * @param leaseEndNanos the end of the leader's lease; the node must check the monotonic clock
+   *     <em>after</em> reading the state, and must not reply if this time has been reached (hazard
+   *     H5); {@link Long#MAX_VALUE} for a read that a quorum confirmed
    */
   record ReadReady(long readId, long index, long leaseEndNanos) implements Effect {}
 
   record ReadRefused(long readId, Refusal reason) implements Effect {}
 
-  /** Why a request was refused. A refused request had no effect. */
+  /** The reason why a request was refused. A refused request had no effect. */
   enum Refusal {
     NOT_LEADER,
     OVERLOADED,
@@ -76,17 +85,18 @@ public sealed interface Effect {
   record TransferEnded(int newLeader, String reason) implements Effect {}
 
   /**
-   * The incarnation of {@code node} differs from the one in the membership (H50). Emitted once per
-   * incarnation, and at a limited rate when messages alternate between incarnations.
+   * The incarnation of {@code node} (its replica's random id, which changes after data loss)
+   * differs from the one in the membership (hazard H50). Emitted once per incarnation, and at a
+   * limited rate when messages alternate between incarnations.
    *
    * @param registered the incarnation in the membership
-   * @param incarnation the sender's
+   * @param incarnation the sender's incarnation
    */
   record UnknownPeerHeard(int node, long registered, long incarnation) implements Effect {}
 
   /**
    * A peer reports that the committed membership at {@code index} excludes this node, which was
-   * offline when it was removed (H49). Emitted once.
+   * offline when it was removed (hazard H49). Emitted once.
    */
   record RemovalLearned(int from, long index) implements Effect {}
 

@@ -1,6 +1,9 @@
 package dev.flotilla.raft.core;
 
-/** Receives a step's effects, in order. */
+/**
+ * Receives the outputs of {@link RaftCore#step}, such as messages to send and entries to store, in
+ * order.
+ */
 @FunctionalInterface
 public interface Effects {
   void emit(Effect effect);

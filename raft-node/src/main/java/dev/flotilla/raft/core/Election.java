@@ -9,14 +9,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Elections (thesis 3.4, 3.6.1) with pre-vote (9.6). Replicas refuse to vote while they hear from a
- * live leader (4.2.3).
+ * Implements leader election (Raft thesis §3.4, §3.6.1) with pre-vote (§9.6). Replicas refuse to
+ * vote while they hear from a live leader (§4.2.3).
  *
  * <p>A follower whose election timeout expires first asks whether it could win. It raises its term
  * only when a quorum has lost the leader too and has no more up-to-date log. So a replica that was
- * disconnected, paused or removed (H49) returns without disturbing the group.
+ * disconnected, paused or removed (hazard H49 in docs/internals/hazards.md) returns without
+ * disturbing the group.
  *
- * <p>Refused requests cause no deadlock (H15):
+ * <p>Refused requests cause no deadlock (hazard H15):
  *
  * <ul>
  *   <li>A pre-candidate forgets its old leader, so it can grant the pre-votes of others.
@@ -26,37 +27,47 @@ import org.jspecify.annotations.Nullable;
  *       election.
  * </ul>
  *
- * <p><b>The first election</b> of a group needs the votes of all voters, since an empty log may be
- * new or lost; see {@link ReplicaState#needsAllVotes}.
+ * <p><b>The first election</b> of a group needs the votes of all voters, since an empty log may
+ * belong to a new replica or to one that lost its disk; see {@link ReplicaState#needsAllVotes}.
+ * Later, a vote counts only if the membership records the voter's incarnation (a random id that
+ * changes when a replica loses its data).
  *
  * <p><b>Lease reads.</b> A leader with a lease relies on its followers not to vote for {@code
  * electionTimeoutMin} after they heard from it. This promise survives a broken connection (which
  * does not prove the leader dead), a higher term and the follower's restart. Without lease reads
- * the promise only serves liveness, and a broken connection to the leader ends it at once.
+ * the promise only serves liveness, and a broken connection to the leader ends it immediately.
  */
 final class Election {
   private final ReplicaState replica;
   private final RoleChange roles;
 
-  /** End of the election timeout; unused on a leader. */
+  /** The time at which the election timeout expires. Unused on a leader. */
   private long deadlineNanos;
 
-  /** When a leader of the current or an earlier term was last heard. */
+  /** The time of the last message from a leader of the current or an earlier term. */
   private long leaderContactNanos;
 
-  /** The connection to the current leader broke, and nothing was heard from it since. */
+  /**
+   * Whether the connection to the current leader broke and no message has arrived from it since.
+   */
   private boolean leaderLost;
 
-  /** Until then election timeouts are short, because the connection to the leader broke. */
+  /**
+   * The time until which election timeouts are shortened, because the connection to the leader
+   * broke.
+   */
   private long shortTimeoutUntilNanos = Progress.NEVER;
 
   /** Whether an overdue election timeout was extended. Allowed once per leader contact. */
   private boolean timeoutExtended;
 
-  /** Votes in the current campaign; present exactly while PRE_CANDIDATE or CANDIDATE. */
+  /**
+   * The votes of the current campaign; non-null exactly while the role is PRE_CANDIDATE or
+   * CANDIDATE.
+   */
   private @Nullable VoteTally tally;
 
-  /** Campaigns since start, pre-votes not included. */
+  /** The number of campaigns since startup, excluding pre-votes. */
   private long campaigns;
 
   Election(ReplicaState replica, RoleChange roles) {
@@ -69,7 +80,8 @@ final class Election {
       resetTimer(randomTimeout());
     } else {
       leaderContactNanos = Progress.NEVER;
-      // A live leader is usually heard within this short wait. If not, pre-vote protects it.
+      // A live leader's heartbeat usually arrives within this short wait. If not, pre-vote keeps
+      // this replica from disrupting the leader.
       resetTimer(randomBetween(options.heartbeatNanos(), options.electionTimeoutMinNanos()));
     }
     if (replica.quorum().isAlone(replica.self)) {
@@ -97,7 +109,7 @@ final class Election {
     resetTimer(randomTimeout());
   }
 
-  /** Leadership ended: waits a full election timeout for the next leader. */
+  /** Waits a full election timeout for the next leader after this replica has stepped down. */
   void leadershipLost() {
     resetTimer(randomTimeout());
   }
@@ -110,7 +122,11 @@ final class Election {
     leaderLost = false;
   }
 
-  /** The connection to the leader broke: it is probably dead, so campaign soon. */
+  /**
+   * Shortens the election timeout, because a leader whose connection broke is probably dead.
+   *
+   * @param afterOthers whether to let the other followers campaign first
+   */
   void onLeaderUnreachable(boolean afterOthers) {
     if (leaderLost) {
       return;
@@ -131,7 +147,8 @@ final class Election {
     if (replica.role == Role.FOLLOWER
         && late > replica.options.electionTimeoutMinNanos()
         && !timeoutExtended) {
-      // This process was paused, not the leader (H28): handle the messages in the queue first.
+      // This process was paused, not the leader (hazard H28): handle the messages in the queue
+      // first.
       timeoutExtended = true;
       resetTimer(replica.options.heartbeatNanos());
       return;
@@ -184,7 +201,7 @@ final class Election {
     }
   }
 
-  /** Changes neither the term nor the vote nor the deadline of this replica. */
+  /** Answers a pre-vote request without changing this replica's term, vote or election timer. */
   void onPreVoteRequest(PreVoteRequest request) {
     boolean grant =
         request.term() > replica.term()
@@ -201,9 +218,10 @@ final class Election {
   }
 
   /**
-   * Ignores late answers to an earlier campaign: the role or the term has changed since (H17).
+   * Counts a pre-vote. A late reply to an earlier campaign is ignored, because the role or the term
+   * has changed since (hazard H17).
    *
-   * @param incarnation of the replica that answers
+   * @param incarnation the sender's incarnation
    */
   void onPreVoteReply(PreVoteReply reply, long incarnation) {
     if (!replica.isMember(reply.from())) {
@@ -229,9 +247,9 @@ final class Election {
   }
 
   /**
-   * This replica was offline when the group removed it, and no leader sends to it any more. The
-   * sender of the answer holds the committed entry, so the answer is valid from any replica and at
-   * any age.
+   * Handles a report that the group removed this replica while it was offline, so that no leader
+   * contacts it any more. The sender holds the committed entry, so the report is valid whoever sent
+   * it and however old it is.
    */
   private void onRemoval(PreVoteReply reply) {
     boolean known = replica.isRemovalReported();
@@ -245,7 +263,7 @@ final class Election {
     replica.out.emit(new Effect.RemovalLearned(reply.from(), reply.removedAt()));
   }
 
-  /** Whether to ignore a vote request of a later term because a leader is alive. */
+  /** Returns whether to ignore a vote request of a later term because a leader is alive. */
   boolean ignores(VoteRequest request) {
     return !request.leadershipTransfer() && hasLiveLeader();
   }
@@ -274,9 +292,9 @@ final class Election {
   }
 
   /**
-   * Handles an answer of the current term.
+   * Counts a vote of the current term.
    *
-   * @param incarnation of the replica that answers
+   * @param incarnation the sender's incarnation
    */
   void onVoteReply(VoteReply reply, long incarnation) {
     VoteTally answers = tally;
@@ -285,7 +303,7 @@ final class Election {
         || !replica.voteCounts(reply.from(), incarnation)) {
       return;
     }
-    // The request was sent after our own vote was on disk, so any answer proves that it is.
+    // The request was sent after our own vote was on disk, so any reply proves that it is.
     answers.record(replica.self, true);
     answers.record(reply.from(), reply.granted());
     resolve(answers);
@@ -302,7 +320,10 @@ final class Election {
     }
   }
 
-  /** The leader of the current term transfers leadership to this replica (thesis 3.10). */
+  /**
+   * Campaigns immediately, because the current leader is transferring leadership to this replica
+   * (Raft thesis §3.10).
+   */
   void onTimeoutNow(TimeoutNow request) {
     if (replica.role == Role.FOLLOWER
         && replica.mayCampaign()
@@ -312,10 +333,10 @@ final class Election {
     }
   }
 
-  /** Whether a leader is alive, this replica included. */
+  /** Returns whether this replica is the leader or has had recent contact with one. */
   boolean hasLiveLeader() {
     if (replica.isLeader()) {
-      return true; // a leader without a quorum steps down by itself (check-quorum)
+      return true; // check-quorum makes a leader without a quorum step down
     }
     boolean recent =
         replica.nowNanos - leaderContactNanos < replica.options.electionTimeoutMinNanos();
@@ -334,7 +355,10 @@ final class Election {
     deadlineNanos = notBeforeLeaseEnd(replica.nowNanos + nanos);
   }
 
-  /** A campaign is a vote for oneself, so the promise behind a lease delays it too. */
+  /**
+   * Postpones a deadline until the leader's lease has ended. Campaigning means voting for oneself,
+   * so the promise not to vote applies to it too.
+   */
   private long notBeforeLeaseEnd(long deadline) {
     return replica.options.leaseReads()
         ? Math.max(deadline, leaderContactNanos + replica.options.electionTimeoutMinNanos())
@@ -346,7 +370,9 @@ final class Election {
         replica.options.electionTimeoutMinNanos(), replica.options.electionTimeoutMaxNanos());
   }
 
-  /** How long to wait for a campaign's outcome, this replica's own or one that it voted for. */
+  /**
+   * Returns how long to wait for the outcome of a campaign that this replica started or voted in.
+   */
   private long randomRetryTimeout() {
     if (replica.nowNanos < shortTimeoutUntilNanos) {
       long spread = replica.options.leaderLostElectionNanos();

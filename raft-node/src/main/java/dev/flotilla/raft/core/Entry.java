@@ -1,15 +1,15 @@
 package dev.flotilla.raft.core;
 
 /**
- * One entry of a group's log. The payload is shared, not copied, and must not be changed.
+ * An entry of a group's Raft log. The payload is shared, not copied, and must not be changed.
  *
- * @param index position in the log, from 1
- * @param term term of the leader that proposed it, from 1
- * @param kind what the payload is
- * @param stampMillis the proposing leader's wall clock, milliseconds since 1970; the only time that
- *     a state machine sees. 0 in entries that a leader adds by itself: the group's clock is the
- *     maximum of all stamps, so they do not change it
- * @param payload the bytes; empty for {@link EntryKind#NOOP}
+ * @param index the position in the log, starting at 1
+ * @param term the term of the leader that proposed the entry, starting at 1
+ * @param kind the type of the payload
+ * @param stampMillis the proposing leader's wall-clock time in milliseconds since 1970, which is a
+ *     state machine's only source of time. Entries that the Raft algorithm itself adds have 0,
+ *     which has no effect, because the state machine's clock is the maximum of all timestamps
+ * @param payload the content, which is empty for {@link EntryKind#NOOP}
  */
 public record Entry(long index, long term, EntryKind kind, long stampMillis, byte[] payload) {
 
@@ -22,7 +22,7 @@ public record Entry(long index, long term, EntryKind kind, long stampMillis, byt
     }
   }
 
-  /** The size of this entry in every byte limit. */
+  /** Returns the size with which this entry counts towards all byte limits. */
   public int sizeBytes() {
     return OVERHEAD_BYTES + payload.length;
   }

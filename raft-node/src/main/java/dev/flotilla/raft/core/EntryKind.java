@@ -1,10 +1,15 @@
 package dev.flotilla.raft.core;
 
-/** What an {@link Entry} carries. The order is part of the log's checksum, see {@link LogChain}. */
+/**
+ * The type of a Raft log {@link Entry}. The constants must not be reordered, because their ordinals
+ * are part of the log's checksum ({@link LogChain}).
+ */
 public enum EntryKind {
   COMMAND,
-  /** A leader's first entry: its commit commits everything before it (thesis 3.6.2). */
+  /**
+   * A leader's first entry. Committing it also commits all earlier entries (Raft thesis §3.6.2).
+   */
   NOOP,
-  /** A {@link Membership}, effective as soon as it is appended (thesis 4.1). */
+  /** A {@link Membership}, effective as soon as it is appended (Raft thesis §4.1). */
   MEMBERSHIP
 }

@@ -3,17 +3,21 @@ package dev.flotilla.raft.core;
 import java.util.List;
 
 /**
- * The log as the algorithm sees it: its bounds, the term of every position, how much of it is on
- * disk, and its entries, new ones from memory and older ones through {@link LogReader}.
+ * The Raft log as the algorithm sees it: its bounds, the term of every position, how much of it is
+ * on disk, and its entries, new ones from memory and older ones through {@link LogReader}. A
+ * "chain" is the checksum of the log up to an index; see {@link LogChain}.
  *
- * <p>The stored log lags behind this one, because the node writes a step's entries after the step.
- * So entries above {@code durableIndex} always come from memory.
+ * <p>The stored log lags behind this one, because the node writes new entries only after {@link
+ * RaftCore#step} has emitted them. So entries above {@code durableIndex} always come from memory.
  *
  * <p>Invariant: {@code base.index <= durableIndex <= lastIndex}; the cache holds at least {@code
  * durableIndex + 1 .. lastIndex}.
  */
 final class EntryLog {
-  /** Minimum cached tail, for retransmissions and for a follower that becomes leader. */
+  /**
+   * The minimum size of the cached tail, which serves retransmissions and a follower that becomes
+   * leader.
+   */
   private static final long MIN_CACHED_BYTES = 64 << 10;
 
   private final LogReader stored;
@@ -26,12 +30,12 @@ final class EntryLog {
   private SnapshotMeta base;
 
   /**
-   * Index of the last entry. Decreases only when a conflicting tail is cut, never below the commit
-   * index.
+   * The index of the last entry. Decreases only when a conflicting tail is truncated, never below
+   * the commit index.
    */
   private long lastIndex;
 
-  /** Everything up to here is on disk, with the same content as in this log. */
+  /** The index up to which the stored log is durable and identical to this log. */
   private long durableIndex;
 
   /** The last slice read. Followers with equal progress are sent the same list. */
@@ -56,7 +60,7 @@ final class EntryLog {
     }
   }
 
-  /** Records a stored entry, at start. */
+  /** Records the term and checksum of a stored entry during startup. */
   void recover(Entry entry) {
     terms.append(entry.index(), entry.term());
     chain.append(entry);
@@ -94,17 +98,17 @@ final class EntryLog {
     return holdsTermOf(index) && terms.termAt(index) == term;
   }
 
-  /** The checksum of the log up to {@code index}; 0 when unknown. */
+  /** Returns the checksum of the log up to {@code index}, or 0 if unknown. */
   int chainAt(long index) {
     return holdsTermOf(index) ? chain.at(index) : LogChain.UNKNOWN;
   }
 
   /**
-   * The first index at which another log has the same term but a different checksum; -1 for none.
-   * Adopts the other log's checksum if this one's is unknown.
+   * Returns the first index at which another log has the same term but a different checksum, or -1
+   * if there is none. Adopts the other log's checksum if this one's is unknown.
    *
    * @param otherChain the other log's checksum at {@code index}
-   * @param next its entries after {@code index}
+   * @param next the other log's entries after {@code index}
    */
   long firstDifference(long index, int otherChain, List<Entry> next) {
     if (differs(index, otherChain)) {
@@ -136,13 +140,14 @@ final class EntryLog {
     return own != LogChain.UNKNOWN && otherChain != LogChain.UNKNOWN && own != otherChain;
   }
 
+  /** Returns the largest index up to {@code index} whose term is at most {@code term}. */
   long lastNotAbove(long index, long term) {
     return terms.lastNotAbove(Math.min(index, lastIndex), term);
   }
 
   /**
-   * Whether a log with this last position is at least as complete as this one (thesis 3.6.1). The
-   * term decides first (H14).
+   * Returns whether a log with the given last position is at least as up to date as this one (Raft
+   * thesis §3.6.1). Terms are compared before indexes (hazard H14 in docs/internals/hazards.md).
    */
   boolean isUpToDate(long otherLastIndex, long otherLastTerm) {
     long ownTerm = lastTerm();
@@ -171,9 +176,10 @@ final class EntryLog {
   }
 
   /**
-   * The disk has written everything up to {@code index}. Ignored unless that position still holds
-   * an entry of {@code term} (H23): otherwise the tail was replaced, and its new entries may not be
-   * on disk. Equal index and term mean equal logs up to there (log matching).
+   * Records that the log is durable up to {@code index}, and returns whether the durable index
+   * grew. The call is ignored unless that position still holds an entry of {@code term} (hazard
+   * H23): otherwise the tail was replaced, and its new entries may not be on disk. Equal index and
+   * term mean equal logs up to there (log matching).
    */
   boolean madeDurable(long index, long term) {
     if (index <= durableIndex || !matches(index, term)) {
@@ -186,13 +192,14 @@ final class EntryLog {
 
   /**
    * Removes entries from memory that are applied and were sent to all followers. In a full cache
-   * every entry would outlive a garbage collection, and copying them makes its pauses ten times as
-   * long.
+   * every entry would outlive a garbage collection, and copying the entries makes GC pauses ten
+   * times as long.
    */
   void release(long appliedIndex, List<Progress> followers) {
     long unused = Math.min(appliedIndex, durableIndex);
     for (Progress follower : followers) {
-      if (follower.nextIndex >= cache.first()) { // the others are served from the disk already
+      // Followers that are further behind are already served from disk.
+      if (follower.nextIndex >= cache.first()) {
         unused = Math.min(unused, follower.nextIndex - 1);
       }
     }
@@ -217,7 +224,10 @@ final class EntryLog {
     forgetSlice();
   }
 
-  /** Entries from {@code from} to at most {@code to}; limited like {@link LogReader#read}. */
+  /**
+   * Returns the entries from {@code from} to at most {@code to}, limited in size as by {@link
+   * LogReader#read}.
+   */
   List<Entry> slice(long from, long to, long maxBytes) {
     if (from <= base.index() || to > lastIndex || from > to) {
       throw new IllegalStateException(

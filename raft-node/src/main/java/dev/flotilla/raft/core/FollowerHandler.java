@@ -7,8 +7,13 @@ import dev.flotilla.raft.core.Message.HeartbeatReply;
 import java.util.List;
 
 /**
- * A follower's side of replication (thesis 3.5). It appends the leader's entries, cuts a
- * conflicting tail, follows the leader's commit index, and acknowledges only what is on disk.
+ * The follower's side of log replication (Raft thesis §3.5). A follower appends the leader's
+ * entries, truncates a conflicting tail, adopts the leader's commit index, and acknowledges only
+ * what is on disk.
+ *
+ * <p>A log's base is the position just before its first entry. An incarnation is a replica's random
+ * id, which changes when the replica loses its data. A sender is unknown if this replica's log does
+ * not list its node and incarnation as a member.
  */
 final class FollowerHandler {
   private final ReplicaState replica;
@@ -17,8 +22,8 @@ final class FollowerHandler {
   private final LogComparison comparison;
 
   /**
-   * Whether the leader is not a member according to our log. Its commit index is ignored until it
-   * is; a legitimate leader replicates the membership that contains it.
+   * Whether the leader is not a member according to our log. The commit index of such a leader is
+   * ignored until it has replicated a membership that contains it, as a legitimate leader will.
    */
   private boolean leaderUnknown;
 
@@ -64,8 +69,8 @@ final class FollowerHandler {
     long baseIndex = log.base().index();
     long verified = request.prevIndex() + request.entries().size();
     if (verified <= baseIndex) {
-      // A snapshot or compaction covers all of it, so it is committed and agrees with the leader
-      // (H21).
+      // A snapshot or compaction covers all of these entries, so they are committed and agree with
+      // the leader (hazard H21 in docs/internals/hazards.md).
       accept(request, verified);
       return;
     }
@@ -85,13 +90,16 @@ final class FollowerHandler {
     leaderUnknown = !replica.knows(request.from(), incarnation);
     if (!leaderUnknown) {
       // Limited to what this request verified: after that, our log may still hold the tail of a
-      // deposed leader (H20).
+      // deposed leader (hazard H20).
       replica.commitment.advanceTo(Math.min(request.commitIndex(), verified), log);
     }
     accept(request, verified);
   }
 
-  /** Returns false if an unknown node sends entries that conflict with committed ones. */
+  /**
+   * Appends the entries that the log lacks, replacing a conflicting tail. Returns false if an
+   * unknown node sends entries that conflict with committed ones.
+   */
   private boolean store(AppendEntries request, long baseIndex) {
     EntryLog log = replica.log;
     List<Entry> entries = request.entries();
@@ -103,7 +111,7 @@ final class FollowerHandler {
       index++;
     }
     if (known == entries.size()) {
-      return true; // duplicate: must not truncate the entries that follow (H21)
+      return true; // duplicate: must not truncate the entries that follow (hazard H21)
     }
     if (index <= replica.commitment.index()) {
       if (leaderUnknown) {
@@ -156,9 +164,10 @@ final class FollowerHandler {
   }
 
   /**
-   * Handles a heartbeat of the current term. Its commit index is within what the addressed replica
-   * acknowledged in this term. If that was another replica of this node (H50), the commit index is
-   * ignored: our log may be shorter, or hold the tail of a deposed leader.
+   * Handles a heartbeat of the current term. The heartbeat's commit index is within what the
+   * addressed replica acknowledged in this term. If that was another incarnation of this node
+   * (hazard H50), the commit index is ignored: our log may be shorter, or hold the tail of a
+   * deposed leader.
    */
   void onHeartbeat(Heartbeat heartbeat, long incarnation) {
     if (!follow(heartbeat.from(), incarnation)) {
@@ -175,12 +184,13 @@ final class FollowerHandler {
   }
 
   /**
-   * Tells a leader of an earlier term the current one, so that it steps down. Without an answer it
-   * would keep waiting, and so would this replica if no other can lead (H15).
+   * Sends the current term to a leader of an earlier term, so that it steps down. Without a reply
+   * that leader would keep waiting, and so would this replica if no other can lead (hazard H15).
    *
-   * <p>The answer carries no round and no position of the old term (H18). The old leader may lead
-   * the current term by the time the answer arrives. An answer to round 10 of its old term would
-   * then confirm round 10 of the new one, and with it reads that no quorum has confirmed.
+   * <p>The reply carries no heartbeat round number and no log position of the old term (hazard
+   * H18). The old leader may lead the current term by the time the reply arrives. A reply to round
+   * 10 of its old term would then confirm round 10 of the new term, and thus reads that no quorum
+   * has confirmed.
    */
   void answerStaleLeader(Message message) {
     replica.out.sendWhenDurable(
@@ -188,8 +198,9 @@ final class FollowerHandler {
   }
 
   /**
-   * A received snapshot is on disk. It holds only committed state, so it is valid whatever the term
-   * of its sender. It is not installed when the log already covers it (H41).
+   * Handles a snapshot that has been received and stored. A snapshot holds only committed state, so
+   * it is valid whatever the term of its sender. It is not installed if the log already covers it
+   * (hazard H41).
    */
   void onSnapshot(int from, SnapshotMeta base) {
     EntryLog log = replica.log;
@@ -207,7 +218,7 @@ final class FollowerHandler {
       return;
     }
     if (log.matches(base.index(), base.term())) {
-      // The log holds everything that the snapshot covers; only its commitment is new.
+      // The log holds everything that the snapshot covers; only the commit index advances.
       replica.commitment.advanceTo(base.index(), log);
       acknowledge(from, base.index());
       return;
@@ -220,8 +231,8 @@ final class FollowerHandler {
   }
 
   /**
-   * Sent only after the base is on disk (H42). Valid for every later leader too: its log holds
-   * everything that is committed.
+   * Acknowledges a snapshot once the log's new base is on disk (hazard H42). The acknowledgement is
+   * also valid for any later leader, whose log holds all committed entries.
    */
   private void acknowledge(int to, long matchIndex) {
     replica.out.sendWhenDurable(

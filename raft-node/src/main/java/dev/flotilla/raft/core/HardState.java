@@ -1,10 +1,10 @@
 package dev.flotilla.raft.core;
 
 /**
- * A replica's persistent term and vote (thesis figure 3.1). It is on disk before any message
- * reveals it.
+ * A replica's persistent term and vote (Raft thesis, figure 3.1). Both are written to disk before
+ * any message that depends on them is sent.
  *
- * @param term latest term seen; never decreases
+ * @param term the latest term seen; never decreases
  * @param vote the node voted for in {@code term}, or {@link #NO_VOTE}
  */
 public record HardState(long term, int vote) {

@@ -3,29 +3,35 @@ package dev.flotilla.raft.core;
 import java.util.function.IntToLongFunction;
 
 /**
- * A leader's heartbeat rounds. The leader numbers them in ascending order within its term, and an
- * answer carries the number of its round. So an answer proves leadership at some moment after that
- * round was sent, and confirms no read that arrived later (H2, H3).
+ * Sends a leader's heartbeats and tracks their acknowledgements. A round is one heartbeat to every
+ * follower. The leader numbers the rounds in ascending order within its term, and a reply carries
+ * the number of its round. So a reply proves leadership at some moment after that round was sent,
+ * and confirms no read that arrived later (hazards H2, H3 in docs/internals/hazards.md).
  *
- * <p>This class also implements check-quorum (thesis 6.2): a leader that no quorum has answered for
- * {@code electionTimeoutMax} steps down and stops sending (H16). It waits for the maximum because
- * no follower waits longer; stepping down earlier would only cost availability.
+ * <p>This class also implements check-quorum (Raft thesis §6.2): a leader without replies from a
+ * quorum for {@code electionTimeoutMax} steps down and stops sending (hazard H16). It waits for the
+ * maximum because no follower waits longer; stepping down earlier would only cost availability.
  *
- * <p><b>After a pause</b> longer than the minimum election timeout (H28), the answers in the
- * leader's queue describe the past. The leader does not step down at once: its followers may still
- * follow it, and a mere garbage collection would cost an election. It starts a new round, discards
- * what it knew of contacts, and has one election timeout to receive answers to that round or a
- * later one. This is safe: commits and ReadIndex reads need the answers of a quorum anyway, and the
- * lease has expired.
+ * <p><b>After a process pause</b> longer than the minimum election timeout (hazard H28), the
+ * replies in the leader's queue are stale. The leader does not step down immediately: its followers
+ * may still follow it, and a mere garbage collection would cost an election. It starts a new round,
+ * resets the followers' last contact times, and has one election timeout to receive replies to that
+ * round or a later one. This is safe: commits and ReadIndex reads need the replies of a quorum
+ * anyway, and the lease has expired.
  */
 final class HeartbeatRounds {
   /** The round number of a reply that acknowledges no round. */
   static final long NO_ROUND = 0;
 
-  /** Rounds whose send time is kept. An answer to an older one does not extend the lease. */
+  /**
+   * The number of recent rounds whose send time is kept. A reply to an older round does not extend
+   * the lease.
+   */
   private static final int TRACKED_ROUNDS = 64;
 
-  /** Number of heartbeat phases. All groups of a node share them. */
+  /**
+   * The number of phases (offsets within the heartbeat interval), which all groups of a node share.
+   */
   private static final int PHASES = 4;
 
   private final ReplicaState replica;
@@ -38,14 +44,17 @@ final class HeartbeatRounds {
   /** The last round sent in this term; 0 before the first. */
   private long round;
 
-  /** A follower counts as heard only once it has answered this round or a later one. */
+  /**
+   * The first round since the last process pause. A follower's replies count as contact only once
+   * it has acknowledged this round or a later one.
+   */
   private long freshRound;
 
   /**
-   * Time of the next regular heartbeat. Its phase is drawn once per term, from a few that all
-   * groups of a node share. Heartbeats of one phase travel to each peer in one message, so many
-   * idle groups cost little; several phases keep the groups from all sending at the same moment
-   * (H29).
+   * The time of the next regular heartbeat. Its phase is chosen randomly once per term, from a few
+   * that all groups of a node share. Heartbeats of one phase travel to each peer in one message, so
+   * many idle groups cost little; several phases keep the groups from all sending at the same
+   * moment (hazard H29).
    */
   private long nextHeartbeatNanos;
 
@@ -73,7 +82,10 @@ final class HeartbeatRounds {
     return nextHeartbeatNanos;
   }
 
-  /** Advances by whole periods: a late tick does not shift later heartbeats. */
+  /**
+   * Advances the heartbeat time by whole periods, so that a late tick does not shift later
+   * heartbeats.
+   */
   void scheduleNextHeartbeat() {
     long period = replica.options.heartbeatNanos();
     long late = replica.nowNanos - nextHeartbeatNanos;
@@ -83,7 +95,8 @@ final class HeartbeatRounds {
   /**
    * Starts a round: sends a heartbeat to every follower.
    *
-   * @param quiesce see {@link Quiescence}
+   * @param quiesce whether to announce that heartbeats will pause because the group is idle; see
+   *     {@link Quiescence}
    */
   void send(boolean quiesce) {
     round++;
@@ -95,8 +108,8 @@ final class HeartbeatRounds {
   }
 
   private Message.Heartbeat heartbeatTo(Progress progress, boolean quiesce) {
-    // Not the plain commit index: above its match index, the follower's log may differ from ours
-    // (H20).
+    // Cap the commit index at the match index, above which the follower's log may differ from ours
+    // (hazard H20).
     long commit = Math.min(progress.matchIndex, replica.commitment.index());
     return new Message.Heartbeat(
         replica.self, progress.node, replica.term(), round, commit, progress.incarnation, quiesce);
@@ -117,8 +130,8 @@ final class HeartbeatRounds {
   }
 
   /**
-   * Any answer of this term counts as contact, once the follower has answered a round sent since
-   * the last pause.
+   * Records a reply of this term as contact, provided that the follower has acknowledged a round
+   * sent since the last process pause.
    */
   void heardFrom(Progress progress) {
     if (progress.ackedRound >= freshRound) {
@@ -131,8 +144,8 @@ final class HeartbeatRounds {
   }
 
   /**
-   * No other leader can be elected before this time (thesis 6.4.1). It is counted from the moment
-   * the acknowledged rounds were sent (H4).
+   * Returns the end of the leader's lease, before which no other leader can be elected (Raft thesis
+   * §6.4.1). The lease is counted from the moment the acknowledged rounds were sent (hazard H4).
    */
   long leaseEndNanos() {
     return replica.quorum().reached(ackedRoundSentOf)
@@ -145,7 +158,10 @@ final class HeartbeatRounds {
     return replica.nowNanos - heard > replica.options.electionTimeoutMaxNanos();
   }
 
-  /** From now on only followers that answer the next round or a later one count as heard. */
+  /**
+   * Restarts the check-quorum timeout after a process pause. Only followers that acknowledge the
+   * next round or a later one can extend it.
+   */
   void afterPause() {
     freshRound = round + 1;
     for (Progress progress : followers.all()) {

@@ -1,6 +1,9 @@
 package dev.flotilla.raft.core;
 
-/** An event for a replica. The time is a separate parameter of the step. */
+/**
+ * An event that drives the Raft algorithm of one replica. The node passes each input to {@link
+ * RaftCore#step}, together with the current time.
+ */
 public sealed interface Input {
 
   /** Time has passed; deadlines may be due. */
@@ -9,15 +12,16 @@ public sealed interface Input {
   /**
    * A peer's message arrived.
    *
-   * @param incarnation of the replica that sent it (H50); 0 for none
+   * @param incarnation the sending replica's random id, which changes when the replica loses its
+   *     data (hazard H50 in docs/internals/hazards.md), or 0 if there is none
    */
   record Receive(Message message, long incarnation) implements Input {}
 
   /**
    * A client proposes a command.
    *
-   * @param proposalId chosen by the caller and repeated in the answer
-   * @param stampMillis the wall clock, stored in the entry
+   * @param proposalId an id that the caller chooses and the resulting effect repeats
+   * @param stampMillis the wall-clock time to store in the entry
    */
   record Propose(long proposalId, long stampMillis, byte[] payload) implements Input {}
 
@@ -30,27 +34,27 @@ public sealed interface Input {
   record Read(long readId, boolean lease) implements Input {}
 
   /**
-   * Transfers leadership to {@code target}; 0 = the best follower. Answered by {@link
-   * Effect.TransferEnded}.
+   * Transfers leadership to {@code target}, or to the most up-to-date follower if the target is 0.
+   * Answered by {@link Effect.TransferEnded}.
    */
   record TransferLeadership(int target) implements Input {}
 
   /**
    * Changes the membership.
    *
-   * @param target the wanted voters and learners, not joint. Derived from the effective membership,
-   *     whose registered incarnations it keeps
+   * @param target the desired voters and learners. The target must not be joint, and must keep the
+   *     incarnations that the latest membership in the log records
    */
   record ChangeMembership(long proposalId, long stampMillis, Membership target) implements Input {}
 
   /**
    * The last {@link Effect.PersistHardState} emitted before the node's fsync is on disk. Only then
-   * does a candidate's vote for itself count (H11). A replica that is a quorum alone has no other
-   * way to know.
+   * does a candidate's vote for itself count (hazard H11). A sole voter depends on this input,
+   * because it gets no vote reply that would imply it.
    */
   record HardStateDurable(HardState hardState) implements Input {}
 
-  /** The log is on disk up to {@code index}, whose entry has {@code term} (H23). */
+  /** The log is on disk up to {@code index}, whose entry has {@code term} (hazard H23). */
   record LogDurable(long index, long term) implements Input {}
 
   /** The state machine has applied everything up to {@code index}. */
@@ -61,18 +65,22 @@ public sealed interface Input {
    *
    * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
    *     one has this much more time to catch up
-   * @param hasRoom whether the log may grow for followers whose snapshot would be expensive
-   * @param isLarge whether a snapshot is larger than the log may become
+   * @param hasRoom whether there is enough space to retain entries for followers whose snapshot
+   *     would be expensive
+   * @param isLarge whether a snapshot is larger than the log's size limit
    */
   record Compact(long index, long transferNanos, boolean hasRoom, boolean isLarge)
       implements Input {
-    /** For a small state. */
+    /** Creates a request for a small state, whose snapshot takes negligible time to transfer. */
     public Compact(long index) {
       this(index, 0, true, false);
     }
   }
 
-  /** A complete, verified snapshot is on disk. Node {@code from} sent it in {@code term}. */
+  /**
+   * A complete, verified snapshot at log position {@code base} is on disk. Node {@code from} sent
+   * it in {@code term}.
+   */
   record SnapshotReceived(int from, long term, SnapshotMeta base) implements Input {}
 
   /**
@@ -92,6 +100,9 @@ public sealed interface Input {
     }
   }
 
-  /** The node {@code peer} sent a keep-alive. Matters only while the group is quiescent. */
+  /**
+   * The node {@code peer} sent a keep-alive, which replaces heartbeats while the group is idle; see
+   * {@link Quiescence}.
+   */
   record PeerAlive(int peer) implements Input {}
 }

@@ -4,14 +4,14 @@ import dev.flotilla.raft.core.Message.TimeoutNow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers leadership to another voter (thesis 3.10): refuses proposals, brings the target's log
- * up to date, tells the target to campaign at once (TimeoutNow), and waits for the outcome for a
- * limited time (H51).
+ * Transfers leadership to another voter (Raft thesis §3.10): refuses proposals, brings the target's
+ * log up to date, tells the target to campaign immediately (TimeoutNow), and waits for the outcome
+ * for a limited time (hazard H51 in docs/internals/hazards.md).
  *
  * <p>Once TimeoutNow is sent, another leader may be elected although the followers still hear from
  * this one. ReadIndex reads stay safe, because they need a quorum. Lease reads do not, not even
  * after the transfer timed out: a TimeoutNow that the network delays deposes this leader whenever
- * it arrives. So the leader gives up its lease for the rest of the term (H7).
+ * it arrives. So the leader gives up its lease for the rest of the term (hazard H7).
  */
 final class LeadershipTransfer {
   private static final long NO_TERM = 0;
@@ -19,12 +19,15 @@ final class LeadershipTransfer {
   private final ReplicaState replica;
   private final ProgressTracker followers;
 
-  /** The node to take over; 0 when no transfer is in progress. */
+  /** The id of the node that is to take over, or 0 if no transfer is in progress. */
   private int target;
 
   private long deadlineNanos;
 
-  /** This replica no longer leads, and the next leader is unknown. Implies {@code target != 0}. */
+  /**
+   * Whether this replica no longer leads, and the next leader is unknown. Implies {@code target !=
+   * 0}.
+   */
   private boolean awaitingLeader;
 
   private boolean timeoutNowSent;
@@ -51,7 +54,10 @@ final class LeadershipTransfer {
     return target == 0 ? Long.MAX_VALUE : deadlineNanos;
   }
 
-  /** Starts a transfer. If one is in progress, its end answers this request too. */
+  /**
+   * Starts a transfer to the given node, or to the best follower if the id is 0. If a transfer is
+   * already in progress, its outcome also serves as the outcome of this request.
+   */
   void start(int wanted) {
     if (target != 0) {
       return;
@@ -77,8 +83,9 @@ final class LeadershipTransfer {
   }
 
   /**
-   * The voter with the longest log among those heard recently; null for none. Followers in state
-   * PROBE are included: in a group without writes, no append is sent that would end that state.
+   * Returns the recently active voter with the longest log, or null if there is none. Followers in
+   * state PROBE are included: in a group without writes, no append is sent that would end that
+   * state.
    */
   @Nullable Progress bestFollower() {
     Progress best = null;
@@ -95,7 +102,10 @@ final class LeadershipTransfer {
     return best;
   }
 
-  /** Of two equal logs the nearer wins, so that the leadership stays in its site if it can. */
+  /**
+   * Returns whether the first follower has the longer log. A tie goes to the shorter round-trip
+   * time, so that leadership stays in the same data centre if possible.
+   */
   private boolean isBetter(Progress one, Progress other) {
     return one.matchIndex != other.matchIndex
         ? one.matchIndex > other.matchIndex
@@ -147,7 +157,7 @@ final class LeadershipTransfer {
     awaitingLeader = target != 0;
   }
 
-  /** A leader is known. It may be this replica again. */
+  /** Ends a transfer that was waiting for the next leader, which may be this replica again. */
   void leaderKnown(int leader) {
     if (awaitingLeader) {
       end(

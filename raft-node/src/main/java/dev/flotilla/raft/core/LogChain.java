@@ -8,17 +8,17 @@ import java.util.zip.CRC32C;
  * A chained checksum for each log index. Each covers its entry and the previous checksum, so equal
  * checksums imply equal log prefixes.
  *
- * <p>Log matching (thesis 3.5) guarantees this for equal index and term. The checksum detects
+ * <p>Log matching (Raft thesis §3.5) guarantees this for equal index and term. The checksum detects
  * violations caused by bugs, bit flips in memory or forged messages. It does not stop an attacker
  * who computes checksums too.
  *
- * <p>Takes four bytes per entry, in memory only. The disk stores the checksum at the log's base;
- * the others are recomputed at startup.
+ * <p>The checksums take four bytes per entry, in memory only. The disk stores the checksum at the
+ * log's base (the position just before its first entry); the others are recomputed at startup.
  */
 final class LogChain {
   /**
-   * After corruption, a log may restart at the applied index without a checksum. Checksums are then
-   * not compared until a leader supplies one.
+   * Marks an unknown checksum. After corruption, a log may restart at the applied index without a
+   * checksum. Checksums are then not compared until a leader supplies one.
    */
   static final int UNKNOWN = 0;
 
@@ -32,7 +32,7 @@ final class LogChain {
 
   private int[] values = new int[64];
 
-  /** Position in {@code values} of the base. */
+  /** The position of the base's checksum in {@code values}. */
   private int head;
 
   private int size;
@@ -72,7 +72,7 @@ final class LogChain {
     size++;
   }
 
-  /** The checksum at an index from the base to the log's end. */
+  /** Returns the checksum at an index between the base and the log's end, inclusive. */
   int at(long index) {
     return values[head + (int) (index - baseIndex)];
   }

@@ -3,24 +3,27 @@ package dev.flotilla.raft.core;
 import dev.flotilla.raft.core.Message.LogDiffers;
 
 /**
- * Handles logs that differ despite equal index and term, see {@link LogChain}. One of the two
- * replicas is wrong, but neither can tell which. So a quorum decides:
+ * Handles logs whose checksums ({@link LogChain}) differ at the same index and term, which violates
+ * Raft's log matching property. One of the two replicas is corrupt, but neither can tell which, so
+ * a quorum decides:
  *
- * <pre>
- *   follower  refuses the append: its checksum at that index differs
- *   leader    does not count the follower, and logs an error
- *   leader    has committed in its term: a quorum has its log. The follower discards its own
- *   leader    is refused by a quorum: it discards its own log
- * </pre>
+ * <ol>
+ *   <li>The follower refuses the append.
+ *   <li>The leader stops counting the follower towards commits, and logs an error.
+ *   <li>If the leader has committed an entry of its term, a quorum shares its log. The leader sends
+ *       this verdict, and the follower discards its log.
+ *   <li>If a quorum refuses the leader's appends instead, the leader discards its own log.
+ * </ol>
  *
- * <p>A leader with a wrong log does no harm until then: it cannot commit in its term, and without
- * that it serves no reads (H1). If no quorum agrees, the group stops.
+ * <p>A leader with a corrupt log does no harm until then: it cannot commit in its term, and
+ * therefore serves no reads (hazard H1 in docs/internals/hazards.md). If no quorum agrees, the
+ * group stops.
  */
 final class LogComparison {
   private final ReplicaState replica;
   private final ProgressTracker followers;
 
-  /** The term in which this follower refused its leader's log; 0 for none. */
+  /** The term in which this follower refused its leader's log, or 0 if there is none. */
   private long refusedTerm;
 
   private long refusedIndex;
@@ -30,7 +33,7 @@ final class LogComparison {
     this.followers = followers;
   }
 
-  /** A follower's log differs from its leader's at {@code index}. */
+  /** Notifies the leader that this follower's log differs at {@code index}. */
   void refuse(int leader, long index) {
     if (refusedTerm != replica.term()) {
       refusedTerm = replica.term();
@@ -49,7 +52,7 @@ final class LogComparison {
     }
   }
 
-  /** The leader says that a quorum has its log. */
+  /** Handles the leader's verdict that a quorum shares its log. */
   private void onVerdict(LogDiffers verdict) {
     // Act only on a mismatch seen locally: one forged message must not destroy the log.
     if (verdict.from() == replica.leader && refusedTerm == replica.term()) {
@@ -57,7 +60,7 @@ final class LogComparison {
     }
   }
 
-  /** A follower refused this leader's log. */
+  /** Handles a follower's report that its log differs from this leader's. */
   private void onRefusal(Progress progress, LogDiffers refusal, long round) {
     long index = refusal.index();
     EntryLog log = replica.log;
@@ -79,7 +82,8 @@ final class LogComparison {
   }
 
   /**
-   * Entries of the current term are correct by definition, because only this leader creates them.
+   * Returns whether the node reported a mismatch at an entry of an earlier term. Entries of the
+   * current term are correct by definition, because only this leader creates them.
    */
   private boolean refusesOlderEntries(int node) {
     Progress progress = followers.find(node);

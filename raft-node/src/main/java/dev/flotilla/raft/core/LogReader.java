@@ -4,21 +4,24 @@ import java.util.List;
 
 /** Read access to the stored log of one group. Implemented by the write-ahead log. */
 public interface LogReader {
-  /** The position before the first entry, with the membership effective there. */
+  /** Returns the position before the first entry, with the membership effective there. */
   SnapshotMeta base();
 
-  /** Index of the last entry, or {@code base().index()} when there is none. */
+  /** Returns the index of the last entry, or {@code base().index()} when there is none. */
   long lastIndex();
 
   /**
-   * Entries {@code from..to}, both included and both within the log, in order: at least one, then
-   * only while they fit into {@code maxBytes} by {@link Entry#sizeBytes()}.
+   * Returns the entries {@code from..to} in order. Both bounds are inclusive and must be within the
+   * log. The result has at least one entry, and otherwise only as many as fit into {@code
+   * maxBytes}, measured by {@link Entry#sizeBytes()}.
    *
    * @throws java.io.UncheckedIOException when the disk fails or a record is damaged
    */
   List<Entry> read(long from, long to, long maxBytes);
 
-  /** The membership effective at an index of the log. Reads all entries up to that index. */
+  /**
+   * Returns the membership effective at an index of the log. Reads all entries up to that index.
+   */
   default Membership membershipAt(long index) {
     long pageBytes = 1L << 20;
     Membership membership = base().membership();

@@ -1,19 +1,22 @@
 package dev.flotilla.raft.core;
 
 /**
- * What a membership records about one node, in addition to its role in the quorums.
+ * The data that a {@link Membership} records about one node, apart from whether it is a voter or a
+ * learner.
  *
- * @param incarnation the node's registered replica (H50); 0 before registration, when any replica
- *     of the node is accepted as the member
- * @param address host:port of the node's gRPC server as advertised; empty = as configured
- * @param promote a learner, or a voter about to become one, that the current leader promotes to
- *     voter as soon as it has caught up
- * @param replaces the node to remove when this one becomes a voter; 0 for none
+ * @param incarnation the random id of the node's replica, which the leader registers so that a
+ *     replica that lost its data is detected (hazard H50 in docs/internals/hazards.md); 0 before
+ *     registration, when any replica of the node is accepted as the member
+ * @param address the advertised host:port of the node's gRPC server, or empty to use the configured
+ *     address
+ * @param promote whether the leader is to promote this learner (or this voter that is being demoted
+ *     to learner) as soon as it has caught up
+ * @param replaces the node to remove when this one becomes a voter, or 0 if there is none
  */
 public record Member(int node, long incarnation, String address, boolean promote, int replaces) {
   public static final int MAX_NODE = 65_535;
 
-  /** Long enough for every host name and port. */
+  /** The maximum length of an address, which suffices for any host name and port. */
   public static final int MAX_ADDRESS_CHARS = 300;
 
   public Member {
@@ -38,7 +41,7 @@ public record Member(int node, long incarnation, String address, boolean promote
     return new Member(node, incarnation, address, true, nodeReplaced);
   }
 
-  /** The same node, without a pending promotion. */
+  /** Returns a copy without a pending promotion. */
   public Member settled() {
     return new Member(node, incarnation, address, false, 0);
   }

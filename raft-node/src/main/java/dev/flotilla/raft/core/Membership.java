@@ -8,16 +8,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The members of a group. While {@code outgoingVoters} is not empty, the configuration is joint,
- * and every decision (vote, commit, read, check-quorum) needs a majority of both voter sets (thesis
- * 4.3, H6).
+ * The Raft configuration of a group. While {@code outgoingVoters} is not empty, the configuration
+ * is joint, and every decision (vote, commit, read, check-quorum) needs a majority of both voter
+ * sets (Raft thesis §4.3, hazard H6 in docs/internals/hazards.md).
+ *
+ * <p>A member is registered once the membership records its incarnation: the random id of its
+ * replica, which changes when the replica loses its data.
  *
  * @param voters the (incoming) voters, by node id
  * @param outgoingVoters the voters being replaced; empty unless joint
- * @param learners receive the log and are in no quorum
+ * @param learners the nodes that receive the log and are in no quorum
  * @param learnersNext outgoing voters that become learners when the joint configuration ends
- * @param members data on the nodes above, and on no others; a node without data is {@link
- *     Member#unregistered}
+ * @param members the details of the nodes in these sets, and of no others; a node without details
+ *     is {@link Member#unregistered}
  */
 public record Membership(
     Set<Integer> voters,
@@ -81,20 +84,20 @@ public record Membership(
     return withMembers(changed);
   }
 
-  /** The data on a node; {@link Member#unregistered} if there is none. */
+  /** Returns the details of a node, or {@link Member#unregistered} if there are none. */
   public Member member(int node) {
     Member member = members.get(node);
     return member == null ? Member.unregistered(node) : member;
   }
 
-  /** The incarnation of the node's registered replica; 0 for none. */
+  /** Returns the incarnation of the node's registered replica, or 0 if there is none. */
   public long incarnationOf(int node) {
     return member(node).incarnation();
   }
 
   /**
-   * Whether any member is registered. Until then the group cannot tell a voter that lost its disk
-   * from one that never had data.
+   * Returns whether any member is registered. Until then the group cannot tell a voter that lost
+   * its disk from one that never had data.
    */
   public boolean isInitialised() {
     for (Member member : members.values()) {
@@ -126,7 +129,7 @@ public record Membership(
     return !outgoingVoters.isEmpty();
   }
 
-  /** Whether the node votes, in either half of a joint configuration. */
+  /** Returns whether the node votes, in either half of a joint configuration. */
   public boolean isVoter(int node) {
     return voters.contains(node) || outgoingVoters.contains(node);
   }
@@ -140,9 +143,9 @@ public record Membership(
   }
 
   /**
-   * For logs and status pages: {@code voters 1#7f 2#9c outgoing 1#7f 2#9c 3#11 learners 4#2a+3}.
-   * After # follows the incarnation. A + marks a learner to be promoted, followed by the node that
-   * it replaces.
+   * Formats the membership for logs and status pages, as in {@code voters 1#7f 2#9c outgoing 1#7f
+   * 2#9c 3#11 learners 4#2a+3}. The number after # is the incarnation. A + marks a learner to be
+   * promoted, followed by the node that it replaces.
    */
   @Override
   public String toString() {

@@ -9,8 +9,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Encodes a membership for log entries and snapshot metadata. Numbers are unsigned LEB128, coded
- * here because the core depends on the JDK only.
+ * Encodes a membership for log entries and snapshot metadata. Numbers are unsigned LEB128,
+ * implemented here because this package depends only on the JDK. An incarnation is a replica's
+ * random id, which changes when the replica loses its data.
  *
  * <pre>
  * version          1 byte
@@ -42,6 +43,8 @@ public final class MembershipCodec {
   }
 
   /**
+   * Decodes a membership.
+   *
    * @throws IllegalArgumentException when the bytes are not a membership
    */
   public static Membership decode(byte[] payload) {

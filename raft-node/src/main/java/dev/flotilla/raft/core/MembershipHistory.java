@@ -7,14 +7,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memberships in the log, by index. A membership takes effect when its entry is appended,
- * committed or not (thesis 4.1). So truncating the log restores the membership before it.
+ * The memberships (Raft configurations) in the log, by index; the latest is the effective one. A
+ * membership takes effect when its entry is appended, committed or not (Raft thesis §4.1). So
+ * truncating the log restores the membership before it.
+ *
+ * <p>A log's base is the position just before its first entry. An incarnation is a replica's random
+ * id, which changes when the replica loses its data; the membership registers the one valid
+ * incarnation of each node.
  *
  * <p>Invariant: indexes ascend strictly; the first element is the membership effective at the log's
  * base.
  */
 final class MembershipHistory {
-  /** Bytes of the log read at a time when a replica starts. */
+  /** The number of bytes of the log that are read at a time during startup. */
   private static final long RECOVERY_PAGE_BYTES = 1 << 20;
 
   private record IndexedMembership(long index, Membership membership) {}
@@ -54,7 +59,8 @@ final class MembershipHistory {
   }
 
   /**
-   * Log index of the effective membership; at or before the base when no later entry changed it.
+   * Returns the log index of the effective membership, which is at or before the base if the log
+   * has no membership entry.
    */
   long effectiveIndex() {
     return history.getLast().index();
@@ -64,7 +70,7 @@ final class MembershipHistory {
     return quorum;
   }
 
-  /** The membership effective at {@code index}, which is not below the base. */
+  /** Returns the membership effective at {@code index}, which is not below the base. */
   Membership at(long index) {
     for (int i = history.size() - 1; i > 0; i--) {
       if (history.get(i).index() <= index) {
@@ -75,8 +81,8 @@ final class MembershipHistory {
   }
 
   /**
-   * The latest membership that contains the node, among the one effective at {@code index} and
-   * those after it; null when none does.
+   * Returns the latest membership that contains the node, among the one effective at {@code index}
+   * and those after it, or null if none does.
    */
   @Nullable Membership lastContaining(int node, long index) {
     for (int i = history.size() - 1; i >= 0; i--) {
@@ -92,8 +98,9 @@ final class MembershipHistory {
   }
 
   /**
-   * The index of the membership effective at {@code commitIndex}, if neither it nor any later one
-   * contains the node: the node was removed. 0 otherwise, and when that membership is empty.
+   * Returns the index of the membership effective at {@code commitIndex} if the node has been
+   * removed, that is, if neither that membership nor a later one contains the node. Returns 0
+   * otherwise, or if that membership is empty.
    */
   long removalOf(int node, long commitIndex) {
     for (int i = history.size() - 1; i >= 0; i--) {
@@ -108,7 +115,7 @@ final class MembershipHistory {
     return 0;
   }
 
-  /** All nodes of the membership effective at {@code index} and of those after it. */
+  /** Returns all nodes of the membership effective at {@code index} and of those after it. */
   SortedMap<Integer, Member> membersSince(long index) {
     TreeMap<Integer, Member> members = new TreeMap<>();
     for (int i = history.size() - 1; i >= 0; i--) {
@@ -123,7 +130,10 @@ final class MembershipHistory {
     return members;
   }
 
-  /** See {@link ReplicaState#mayCampaign}. */
+  /**
+   * Returns whether this incarnation of the node is a voter in the last committed membership, or an
+   * incoming voter in a later one. {@link ReplicaState#mayCampaign} explains the rule.
+   */
   boolean mayCampaign(int node, ReplicaIdentity identity, long commitIndex) {
     boolean latest = true;
     for (int i = history.size() - 1; i >= 0; i--) {
@@ -150,8 +160,8 @@ final class MembershipHistory {
   }
 
   /**
-   * Whether the membership refers to this incarnation of the node. An unregistered node matches
-   * only if no member is registered and the replica does not replace a lost one.
+   * Returns whether the membership refers to this incarnation of the node. An unregistered node
+   * matches only if no member is registered and the replica does not replace a lost one.
    */
   private static boolean refersTo(Membership membership, int node, ReplicaIdentity identity) {
     long registered = membership.incarnationOf(node);
@@ -181,8 +191,8 @@ final class MembershipHistory {
   }
 
   /**
-   * The log now begins after {@code index}. The membership effective there keeps its own, earlier
-   * index.
+   * Drops the memberships that were superseded at or before {@code index}, the log's new base. The
+   * membership effective there keeps its original index.
    */
   void compactTo(long index) {
     while (history.size() > 1 && history.get(1).index() <= index) {
@@ -190,7 +200,10 @@ final class MembershipHistory {
     }
   }
 
-  /** A snapshot replaces every membership in the log, newer ones too (H40). */
+  /**
+   * Replaces all memberships, even newer ones, with that of a snapshot (hazard H40 in
+   * docs/internals/hazards.md).
+   */
   void resetTo(SnapshotMeta base) {
     history.clear();
     history.add(new IndexedMembership(base.index(), base.membership()));

@@ -5,12 +5,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Membership changes that a leader makes by itself, one at a time, whenever the membership is
- * settled. All they depend on is in the membership, so the next leader continues them.
+ * Makes the leader's automatic membership changes, one at a time, whenever the latest membership is
+ * committed and not joint. The changes depend only on what the membership records, so the next
+ * leader continues them.
  *
- * <p><b>Registration</b> (H50). The leader records in the membership which replica of each node it
- * hears from. From then on the votes and acknowledgements of the node's other replicas do not
- * count: their disk may be empty, old or damaged. Counter-example without registration:
+ * <p><b>Registration</b> (hazard H50 in docs/internals/hazards.md). Each replica has an
+ * incarnation, a random id that changes when the replica loses its data. The leader records in the
+ * membership the incarnation that each node's messages carry. From then on the votes and
+ * acknowledgements of the node's other replicas do not count: their disk may be empty, old or
+ * damaged. Counter-example without registration:
  *
  * <pre>
  *   S1 and S2 have committed entry 7; S3 is behind
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The first registration initialises the group. From then on the vote of an unregistered voter
- * does not count. So the leader waits until it has heard all voters, and registers them together.
+ * does not count. So the leader waits until all voters have responded, and registers them together.
  * After a timeout it proceeds without the missing ones, but only if the registered voters are one
  * more than a majority. In a group of three that registered only two voters, the loss of one disk
  * would end all elections although two nodes are healthy. A bare majority is enough when a learner
@@ -40,16 +43,20 @@ import org.jspecify.annotations.Nullable;
  * ReplicaState#mayCampaign}.
  *
  * <p><b>Promotion.</b> A learner marked for promotion becomes a voter once it has the entry that
- * made it a learner (H48), keeps up (thesis 4.2.1) and answers. The node that it replaces leaves in
- * the same joint change.
+ * made it a learner (hazard H48), keeps up (Raft thesis §4.2.1) and is responsive. The node that it
+ * replaces leaves in the same joint change.
  */
 final class MembershipReconciler {
-  /** How many election timeouts a leader waits to hear all voters before it registers only some. */
+  /**
+   * How many election timeouts a leader waits for all voters to respond before it registers only
+   * some.
+   */
   private static final int REGISTRATION_TIMEOUTS = 10;
 
   /**
-   * Election timeouts between two demotions of voters to learners. Without this pause, a node whose
-   * replicas alternate would keep its group busy with membership changes.
+   * The number of election timeouts between two demotions of voters to learners. Without this
+   * pause, a node that alternates between two incarnations would keep its group busy with
+   * membership changes.
    */
   private static final int DEMOTION_TIMEOUTS = 10;
 
@@ -130,7 +137,7 @@ final class MembershipReconciler {
     return changed && (membership.isInitialised() || complete || mayInitialise(next)) ? next : null;
   }
 
-  /** Whether the group may be initialised although some voters have not been heard. */
+  /** Returns whether the group may be initialised although some voters have not responded. */
   private boolean mayInitialise(Membership next) {
     int registered = 0;
     for (int voter : next.voters()) {
@@ -180,8 +187,9 @@ final class MembershipReconciler {
   }
 
   /**
-   * Whether another replica has sent messages as this node for an election timeout, and still does,
-   * while the member was silent. A delayed message of an earlier replica is not enough.
+   * Returns whether another incarnation has sent messages as this node for an election timeout, and
+   * still does, while the registered one was unresponsive. A delayed message from an earlier
+   * incarnation is not enough.
    */
   private boolean isReplaced(Progress progress) {
     long now = replica.nowNanos;
@@ -212,8 +220,8 @@ final class MembershipReconciler {
   }
 
   /**
-   * Whether a learner could be promoted now. State PROBE does not exclude it: in a group without
-   * writes, no append is sent that would end that state.
+   * Returns whether a learner could be promoted now. State PROBE does not exclude it: in a group
+   * without writes, no append is sent that would end that state.
    */
   boolean isPromotable(int node) {
     Progress progress = followers.find(node);

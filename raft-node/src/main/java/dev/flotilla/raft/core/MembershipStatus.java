@@ -1,15 +1,16 @@
 package dev.flotilla.raft.core;
 
-/** A replica's place in its group, according to the memberships it knows. */
+/** Whether a replica is a member of its Raft group, according to the memberships that it knows. */
 public enum MembershipStatus {
   MEMBER,
-  /** Waits for its first membership. */
+  /** The replica has not yet received a membership. */
   JOINING,
   /**
-   * Another replica of its node is registered, or it replaces a lost one. It counts in no quorum
-   * until the leader has registered it.
+   * The membership records a different replica of this node, or this replica replaces one that lost
+   * its data. The replica counts in no quorum until the leader has recorded its id in the
+   * membership.
    */
   REPLACED,
-  /** The group has removed it. */
+  /** The group has removed the replica. */
   REMOVED
 }

@@ -3,8 +3,9 @@ package dev.flotilla.raft.core;
 import java.util.List;
 
 /**
- * The messages between replicas of one group. {@code term} is the sender's term, except in a
- * pre-vote request and its grant, where it is the term in which the candidate would campaign (H15).
+ * A Raft message between two replicas of one group. {@code term} is the sender's term, except in a
+ * pre-vote request and its grant, where it is the term in which the candidate would campaign
+ * (hazard H15 in docs/internals/hazards.md).
  */
 public sealed interface Message {
   int from();
@@ -14,8 +15,9 @@ public sealed interface Message {
   long term();
 
   /**
-   * Whether this is a heartbeat without a round, or an answer without one. It only shows that its
-   * sender is alive: it confirms no read and reveals no loss, so it may overtake other messages.
+   * Returns whether this message is a pulse: a heartbeat or heartbeat reply without a round number.
+   * A pulse only shows that its sender is alive. It is used neither to confirm reads nor to detect
+   * lost messages, so it may overtake other messages.
    */
   default boolean isPulse() {
     return (this instanceof Heartbeat heartbeat && heartbeat.round == HeartbeatRounds.NO_ROUND)
@@ -24,16 +26,17 @@ public sealed interface Message {
 
   /**
    * Asks whether the receiver would vote for the sender in {@code term}. Changes nothing at the
-   * receiver (thesis 9.6).
+   * receiver (Raft thesis §9.6).
    */
   record PreVoteRequest(int from, int to, long term, long lastLogIndex, long lastLogTerm)
       implements Message {}
 
   /**
-   * A grant carries the request's term, a refusal the sender's own.
+   * The reply to a pre-vote request. A grant carries the request's term, a refusal the sender's
+   * own.
    *
-   * @param removedAt index of the committed membership that excludes the requesting node (H49); 0
-   *     when the sender knows of none
+   * @param removedAt the index of the committed membership that excludes the requesting node
+   *     (hazard H49), or 0 if the sender knows of none
    */
   record PreVoteReply(int from, int to, long term, boolean granted, long removedAt)
       implements Message {
@@ -43,8 +46,10 @@ public sealed interface Message {
   }
 
   /**
-   * @param leadershipTransfer the leader itself requested this campaign, so receivers do not check
-   *     whether a leader is alive (thesis 3.10)
+   * Raft's RequestVote.
+   *
+   * @param leadershipTransfer whether the leader itself requested this campaign, so receivers do
+   *     not check whether a leader is alive (Raft thesis §3.10)
    */
   record VoteRequest(
       int from, int to, long term, long lastLogIndex, long lastLogTerm, boolean leadershipTransfer)
@@ -53,8 +58,10 @@ public sealed interface Message {
   record VoteReply(int from, int to, long term, boolean granted) implements Message {}
 
   /**
-   * @param prevChain checksum of the leader's log up to {@code prevIndex}, see {@link LogChain}; 0
-   *     when unknown
+   * Replicates the entries that follow {@code prevIndex}.
+   *
+   * @param prevChain the chained checksum of the leader's log up to {@code prevIndex}, see {@link
+   *     LogChain}, or 0 if unknown
    */
   record AppendEntries(
       int from,
@@ -66,7 +73,7 @@ public sealed interface Message {
       long commitIndex,
       List<Entry> entries)
       implements Message {
-    /** With an unknown checksum. */
+    /** Creates a request with an unknown checksum. */
     public AppendEntries(
         int from,
         int to,
@@ -80,16 +87,19 @@ public sealed interface Message {
   }
 
   /**
-   * From a follower: its log and the leader's differ at {@code index}, although the terms there are
-   * equal. From a leader: a quorum has the leader's log. See {@link LogComparison}.
+   * Reports a log checksum mismatch. From a follower, the message means that its log and the
+   * leader's differ at {@code index}, although the terms there are equal. From a leader, it means
+   * that a quorum shares the leader's log. See {@link LogComparison}.
    */
   record LogDiffers(int from, int to, long term, long index) implements Message {}
 
   /**
-   * @param matchIndex on success, the request's prevIndex plus its number of entries (H19)
+   * A follower's acknowledgement or refusal of an {@link AppendEntries}.
+   *
+   * @param matchIndex on success, the request's prevIndex plus its number of entries (hazard H19)
    * @param rejectedPrevIndex on refusal, the prevIndex that did not match
    * @param hintIndex on refusal, the highest index at which the logs may agree
-   * @param hintTerm on refusal, the follower's term at {@code hintIndex} (H24)
+   * @param hintTerm on refusal, the follower's term at {@code hintIndex} (hazard H24)
    */
   record AppendEntriesReply(
       int from,
@@ -103,14 +113,16 @@ public sealed interface Message {
       implements Message {}
 
   /**
-   * A heartbeat, which is also a round of ReadIndex.
+   * A leader's heartbeat, which also serves as the quorum check of ReadIndex.
    *
-   * @param round ascends within the leader's term; an answer confirms the reads that arrived before
-   *     this round was sent, and no others (H2, H3)
-   * @param commitIndex min(the receiver's match index, the leader's commit index) (H20)
-   * @param toIncarnation the replica that has that match index (H50): another replica of the node
-   *     must ignore {@code commitIndex}; 0 for none
-   * @param quiesce the group is idle, and heartbeats may pause; see {@link Quiescence}
+   * @param round the number of the broadcast, which ascends within the leader's term; a reply
+   *     confirms only the reads that arrived before this round was sent (hazards H2, H3)
+   * @param commitIndex the minimum of the receiver's match index and the leader's commit index
+   *     (hazard H20)
+   * @param toIncarnation the random id of the replica that has that match index, or 0 if there is
+   *     none. Any other replica of the node, such as one created after a disk loss, must ignore
+   *     {@code commitIndex} (hazard H50)
+   * @param quiesce whether heartbeats may pause because the group is idle; see {@link Quiescence}
    */
   record Heartbeat(
       int from,
@@ -125,7 +137,7 @@ public sealed interface Message {
       this(from, to, term, round, commitIndex, 0, false);
     }
 
-    /** A copy that may overtake other messages; see {@link #isPulse}. */
+    /** Returns a copy that may overtake other messages; see {@link #isPulse}. */
     public Heartbeat asPulse() {
       return new Heartbeat(
           from, to, term, HeartbeatRounds.NO_ROUND, commitIndex, toIncarnation, false);
@@ -133,11 +145,16 @@ public sealed interface Message {
   }
 
   /**
-   * @param round the answered round; 0 when the message answers a pulse, or only tells a leader of
-   *     an earlier term the current one
+   * Acknowledges a heartbeat.
+   *
+   * @param round the acknowledged round, or 0 if the message replies to a pulse or only reports the
+   *     current term to a stale leader
    */
   record HeartbeatReply(int from, int to, long term, long round) implements Message {}
 
-  /** Tells the receiver to campaign at once, if its log reaches {@code lastIndex} (thesis 3.10). */
+  /**
+   * Tells the receiver to campaign immediately, if its log reaches {@code lastIndex} (Raft thesis
+   * §3.10).
+   */
   record TimeoutNow(int from, int to, long term, long lastIndex) implements Message {}
 }

@@ -4,8 +4,9 @@ import dev.flotilla.raft.core.Effect.SendTiming;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Emits effects in order, and a changed term or vote before any later effect. So no message, reply
- * or entry of a term is emitted ahead of the term itself (H10, H13).
+ * Emits the effects (outputs) of one {@link RaftCore#step} in order. If the term or vote has
+ * changed, the effect that persists them is emitted first, so no message or entry of a term
+ * precedes the write of the term itself (hazards H10, H13 in docs/internals/hazards.md).
  */
 final class Outbox {
   private final VoteState voteState;
@@ -28,7 +29,10 @@ final class Outbox {
     deliver(effect);
   }
 
-  /** Only for messages of an elected leader: its term and vote have been on disk since it won. */
+  /**
+   * Sends a message without waiting for the disk. Only a leader may do so, because its term and
+   * vote have been durable since it won the election.
+   */
   void sendNow(Message message) {
     emit(new Effect.Send(message, SendTiming.IMMEDIATE));
   }

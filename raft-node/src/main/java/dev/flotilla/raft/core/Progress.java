@@ -4,72 +4,85 @@ import dev.flotilla.raft.core.flow.CatchUp;
 import dev.flotilla.raft.core.flow.Inflights;
 import java.util.Locale;
 
-/** A leader's replication state for one follower or learner, valid for one term. */
+/**
+ * A leader's replication state for one follower or learner, valid for one term. A round is one
+ * numbered broadcast of heartbeats. An incarnation is a replica's random id, which changes when the
+ * replica loses its data.
+ */
 final class Progress {
   enum State {
-    /** It is unknown where the logs agree: only one append at a time is in flight. */
+    /** The last matching index is unknown, so only one append at a time is in flight. */
     PROBE,
-    /** The logs agree up to {@code nextIndex - 1}: appends are sent without waiting for answers. */
+    /** The logs agree up to {@code nextIndex - 1}: appends are sent without waiting for replies. */
     REPLICATE,
-    /** A snapshot transfer is in progress: no appends. */
+    /** A snapshot transfer is in progress, so no appends are sent. */
     SNAPSHOT
   }
 
-  /** Earlier than any clock value, and safe from overflow. */
+  /** A time that is earlier than any clock value, and can be subtracted without overflow. */
   static final long NEVER = Long.MIN_VALUE / 2;
 
   final int node;
 
-  /** The replica that this object describes; 0 until a message names one. */
+  /** The follower's incarnation, or 0 while it is unknown. */
   long incarnation;
 
   final Inflights inflights;
   State state = State.PROBE;
 
   /**
-   * The follower has our log up to here on disk. Grows only by an answer to an append of this term
-   * or by a snapshot (H19).
+   * The index up to which the follower has the leader's log on disk. Only the acknowledgement of an
+   * append of this term or of a snapshot raises it (hazard H19 in docs/internals/hazards.md).
    */
   long matchIndex;
 
   /** The next entry to send. Always above {@code matchIndex}. */
   long nextIndex;
 
-  /** The index at which the follower reported a mismatch, see {@link LogComparison}; else 0. */
+  /**
+   * The index at which the follower reported a checksum mismatch ({@link LogComparison}), or 0 if
+   * there is none.
+   */
   long differsAt;
 
-  /** PROBE: an append is unanswered. Cleared by its answer, or by the answer to a later round. */
+  /**
+   * In state PROBE, whether an append is unacknowledged. Cleared by the reply to that append or to
+   * a round after {@code pausedRound}.
+   */
   boolean paused;
 
   long pausedRound;
 
   long lastContactNanos;
 
-  /** The latest round that it answered, and when that round was sent. */
+  /** The latest round that the follower has acknowledged. */
   long ackedRound;
 
   long ackedRoundSentNanos = NEVER;
 
-  /** SNAPSHOT: the transfer succeeded; the follower has yet to acknowledge the installation. */
+  /**
+   * In state SNAPSHOT, whether the transfer has succeeded and the follower has yet to acknowledge
+   * the installation.
+   */
   boolean snapshotDelivered;
 
   long snapshotIndex;
 
-  /** No further snapshot before this time. */
+  /** The earliest time at which another snapshot may be sent. */
   long snapshotRetryNanos = NEVER;
 
   /**
-   * Until this time, plus that of a transfer, compaction keeps the entries above {@code
-   * pinnedIndex} for this follower.
+   * Until this time plus the expected duration of a snapshot transfer, compaction retains the
+   * entries above {@code pinnedIndex} for this follower.
    */
   long pinnedUntilNanos = NEVER;
 
   long pinnedIndex;
 
-  /** Another replica that sends messages as this node and is ignored; 0 for none. */
+  /** Another incarnation that sends messages as this node and is ignored, or 0 if there is none. */
   long unknownIncarnation;
 
-  /** When that replica was first and last heard. */
+  /** The time of the first message from {@code unknownIncarnation}. */
   long unknownPeerSinceNanos = NEVER;
 
   long unknownPeerHeardNanos = NEVER;
@@ -93,7 +106,10 @@ final class Progress {
     unknownPeerHeardNanos = nowNanos;
   }
 
-  /** The member itself is alive, so messages of another replica were merely delayed. */
+  /**
+   * Forgets the unknown incarnation. The real member is alive, so the other messages were merely
+   * delayed.
+   */
   void clearUnknownReplica() {
     unknownIncarnation = 0;
   }

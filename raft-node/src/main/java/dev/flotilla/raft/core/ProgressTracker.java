@@ -6,11 +6,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of every node that a leader sends to: the members of the effective membership and,
- * until that is committed, those of the committed one, so that a removed node learns of its
- * removal.
+ * Tracks the replication {@link Progress} of every node that a leader sends to. These are the
+ * members of the effective (latest) membership and, until that is committed, the members of the
+ * committed one, so that a removed node learns of its removal.
  *
- * <p>Invariant: ascending by node, without the leader itself; empty unless this replica leads.
+ * <p>An incarnation is a replica's random id, which changes when the replica loses its data; the
+ * membership registers the one valid incarnation of each node. A round is one numbered broadcast of
+ * heartbeats.
+ *
+ * <p>Invariant: the list is sorted by node id, excludes the leader, and is empty unless this
+ * replica is the leader.
  */
 final class ProgressTracker {
   private final ReplicaState replica;
@@ -64,7 +69,8 @@ final class ProgressTracker {
         new Progress(
             node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
     progress.inflights.setDistance(replica.distances.applyAsLong(node));
-    progress.pinnedIndex = replica.log.base().index(); // until it answers, it may lack any entry
+    // Until the follower replies, assume that it may lack any entry.
+    progress.pinnedIndex = replica.log.base().index();
     return progress;
   }
 
@@ -86,7 +92,8 @@ final class ProgressTracker {
   }
 
   /**
-   * Index up to which a node has stored the log. The leader counts only what is on its own disk.
+   * Returns the index up to which a node has stored the log. The leader counts only what is on its
+   * own disk.
    */
   long matchIndexOf(int node) {
     if (node == replica.self) {
@@ -104,7 +111,10 @@ final class ProgressTracker {
     return progress == null ? 0 : progress.ackedRound;
   }
 
-  /** When the last round that a node answered was SENT (H4); now for the leader itself. */
+  /**
+   * Returns the time at which the last round that a node acknowledged was <em>sent</em> (hazard H4
+   * in docs/internals/hazards.md), or the current time for the leader itself.
+   */
   long ackedRoundSentOf(int node) {
     if (node == replica.self) {
       return replica.nowNanos;

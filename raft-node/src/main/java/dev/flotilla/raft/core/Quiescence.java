@@ -1,30 +1,32 @@
 package dev.flotilla.raft.core;
 
 /**
- * Lets an idle group go without heartbeats, so that a node can host many. Meanwhile the nodes send
- * each other one keep-alive for all their groups ({@link Input.PeerAlive}).
+ * Pauses the heartbeats of an idle group, like range quiescence in CockroachDB, so that a node can
+ * host many groups. Meanwhile the nodes send each other one keep-alive for all their groups ({@link
+ * Input.PeerAlive}).
  *
- * <p>The leader announces the pause in a heartbeat, and begins it when every follower has answered.
- * A keep-alive then counts as contact on both sides, and the usual timeouts find a dead node (H56).
- * It names no group and no term, so it confirms no read and extends no lease. Nor does it prove
- * that the other <em>replica</em> still works (H55): a pause is limited, and only another heartbeat
- * renews it.
+ * <p>The leader announces the pause in a heartbeat, and begins it when every follower has
+ * acknowledged that heartbeat. A keep-alive then counts as contact on both sides, and the usual
+ * timeouts detect a dead node (hazard H56 in docs/internals/hazards.md). A keep-alive names no
+ * group and no term, so it confirms no read and extends no lease. Nor does it prove that the other
+ * <em>replica</em> still works (hazard H55): a pause is limited, and only another heartbeat renews
+ * it.
  */
 final class Quiescence {
-  /** The longest pause, in maximum election timeouts. */
+  /** The maximum length of a pause, as a multiple of the maximum election timeout. */
   private static final int PAUSE_TIMEOUTS = 4;
 
   private final ReplicaState replica;
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
 
-  /** End of the pause; {@link Progress#NEVER} while there is none. */
+  /** The end of the pause, or {@link Progress#NEVER} if heartbeats are not paused. */
   private long untilNanos = Progress.NEVER;
 
-  /** Leader: something happened since the last regular heartbeat. */
+  /** On a leader, whether there has been any work since the last regular heartbeat. */
   private boolean active = true;
 
-  /** Leader: the first round that announced the next pause. */
+  /** On a leader, the first heartbeat round that announced the next pause. */
   private long announcedRound = HeartbeatRounds.NO_ROUND;
 
   Quiescence(ReplicaState replica, ProgressTracker followers, HeartbeatRounds rounds) {
@@ -52,7 +54,8 @@ final class Quiescence {
     } else if (input instanceof Input.Receive(Message message, _)
         && message.from() == replica.leader) {
       if (message.isPulse()) {
-        return; // it has no place in the order of the leader's messages
+        // A pulse (an out-of-band heartbeat) is not ordered with the leader's other messages.
+        return;
       }
       boolean announced =
           message instanceof Message.Heartbeat heartbeat
@@ -77,7 +80,7 @@ final class Quiescence {
    * Called when a heartbeat is due. In an idle group, announces or starts a pause instead. Returns
    * false if an ordinary heartbeat is needed.
    *
-   * @param settled no membership change or leadership transfer is in progress
+   * @param settled whether no membership change or leadership transfer is in progress
    */
   boolean replacesHeartbeat(boolean settled) {
     boolean idle = replica.options.quiesce() && !active && settled && allAreUpToDate();
@@ -106,7 +109,7 @@ final class Quiescence {
         && followers.all().stream().allMatch(each -> each.matchIndex == last);
   }
 
-  /** When the leader's next regular heartbeat is due. */
+  /** Returns when the leader's next regular heartbeat is due. */
   long nextHeartbeatNanos() {
     return untilNanos == Progress.NEVER
         ? rounds.nextHeartbeatNanos()
@@ -114,8 +117,9 @@ final class Quiescence {
   }
 
   /**
-   * When the longest-silent follower counts as missing. Earlier than an election timeout, or the
-   * leader would mistake its own idle time for a process pause (H28).
+   * Returns the time at which the follower with the oldest contact counts as unresponsive. The
+   * interval is shorter than an election timeout, or else the leader would mistake its own idle
+   * time for a process pause (hazard H28).
    */
   private long silentNanos() {
     long oldest = replica.nowNanos;

@@ -6,12 +6,13 @@ import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
 /**
- * The majorities of a membership. While it is joint, every quorum needs a majority of the incoming
- * and a majority of the outgoing voters (thesis 4.3). All quorums (vote, pre-vote, commit, read
- * round, lease, check-quorum) are computed here, so that none can forget a half (H6).
+ * Computes the majorities of a membership. While it is joint, every quorum needs a majority of the
+ * incoming and a majority of the outgoing voters (Raft thesis §4.3). All quorums (vote, pre-vote,
+ * commit, ReadIndex, lease, check-quorum) are computed here, so that none can forget one of the two
+ * voter sets (hazard H6 in docs/internals/hazards.md).
  *
- * <p>Each voter counts once, however often it answered. An empty outgoing half is ignored. The
- * empty membership of a replica that waits to join a group has no quorum.
+ * <p>Each voter counts once, however often it replied. An empty outgoing set is ignored. The empty
+ * membership of a replica that waits to join a group has no quorum.
  */
 final class Quorum {
   private final int[] incoming;
@@ -28,9 +29,9 @@ final class Quorum {
   }
 
   /**
-   * The largest value that a quorum has reached. For match indexes, this is the index stored on a
-   * quorum; for times, the moment since which a quorum has been heard; for rounds, the last round
-   * that a quorum answered.
+   * Returns the largest value that a quorum has reached. Given match indexes, this is the index
+   * stored on a quorum; given contact times, the time since which a quorum has responded; given
+   * heartbeat round numbers, the last round that a quorum has acknowledged.
    */
   long reached(IntToLongFunction valueOf) {
     long value = reachedBy(incoming, valueOf);
@@ -41,12 +42,15 @@ final class Quorum {
     return majorityOf(incoming, yes) && (outgoing.length == 0 || majorityOf(outgoing, yes));
   }
 
-  /** Whether a vote is lost: in one half, the refusals leave no majority. */
+  /**
+   * Returns whether a vote is lost, because the refusals leave no majority in one of the voter
+   * sets.
+   */
   boolean cannotHold(IntPredicate no) {
     return blockedIn(incoming, no) || (outgoing.length != 0 && blockedIn(outgoing, no));
   }
 
-  /** Whether all voters agree, as the first election of a group requires. */
+  /** Returns whether all voters agree, as the first election of a group requires. */
   boolean allMatch(IntPredicate yes) {
     return count(incoming, yes) == incoming.length && count(outgoing, yes) == outgoing.length;
   }

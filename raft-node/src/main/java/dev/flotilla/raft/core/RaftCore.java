@@ -14,26 +14,26 @@ import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * One replica of one group. Single-threaded; see the package description.
+ * The Raft algorithm for one replica, as a single-threaded state machine without I/O. This class
+ * compares terms (Raft thesis §3.3) and dispatches inputs. If a step throws, after a violated
+ * invariant or a disk failure, every later step throws too, and the node must stop.
  *
- * <p>This class dispatches inputs and compares terms (thesis 3.3); each part of the algorithm has a
- * class of its own. A step throws when something happened that the algorithm excludes, or when the
- * disk failed. Every later step then throws too, and the node must stop.
+ * <p>An incarnation is a replica's random id, which changes on data loss. A log's base is the
+ * position before its first entry. Hazards are listed in docs/internals/hazards.md.
  */
 public final class RaftCore {
 
   /**
-   * The most that one message can raise the term. Far above any real election count; keeps a forged
-   * message from exhausting the term range.
+   * The maximum term increase per message. The limit is far above any real number of elections, and
+   * keeps a forged message from exhausting the term range.
    */
   static final long MAX_TERM_STEP = 1 << 20;
 
   /**
    * A replica as recovered from its disk. Everything is synced, including the log's tail.
    *
-   * @param applied index that the state machine's durable state covers. If the log's base lies
-   *     above it, the snapshot of that base must be installed before any entry is applied
-   * @param identity which replica of its node this is
+   * @param applied the index that the state machine's durable state covers. If the log's base is
+   *     higher, the snapshot at the base must be installed before any entry is applied
    */
   public record Recovered(
       HardState hardState, LogReader log, long applied, ReplicaIdentity identity) {}
@@ -56,7 +56,7 @@ public final class RaftCore {
   private final Invariants invariants;
   private final SoftState softState;
 
-  /** Cached between steps: a node with many groups asks for it all the time. */
+  /** The next deadline, cached between steps because a node with many groups reads it often. */
   private long deadlineNanos;
 
   private boolean deadlineKnown;
@@ -64,10 +64,11 @@ public final class RaftCore {
   private boolean stopped;
 
   /**
-   * @param distances see {@link ReplicaState#distances}
-   * @throws IllegalStateException when the parts of the recovered state contradict each other: the
-   *     replica has lost something that it may have promised, and must neither vote nor serve
-   * @throws java.io.UncheckedIOException when the log cannot be read
+   * Creates the replica; {@code distances} gives round-trip times to nodes in other sites.
+   *
+   * @throws IllegalStateException if the recovered state is inconsistent: the replica may have lost
+   *     a vote or an acknowledged entry, and must neither vote nor serve
+   * @throws java.io.UncheckedIOException if the log cannot be read
    */
   public RaftCore(
       int self,
@@ -121,11 +122,7 @@ public final class RaftCore {
     lastStepNanos = nowNanos;
   }
 
-  /**
-   * Handles one input.
-   *
-   * @param nowNanos monotonic time; never decreases
-   */
+  /** Handles one input at the monotonic time {@code nowNanos}, which must never decrease. */
   public void step(long nowNanos, Input input, Effects effects) {
     if (stopped) {
       throw new IllegalStateException("this replica stopped at an earlier failure");
@@ -151,7 +148,7 @@ public final class RaftCore {
     stopped = false;
   }
 
-  /** Detects a pause of the leader (H28); see {@link HeartbeatRounds}. */
+  /** Detects that the leader's process was paused (hazard H28); see {@link HeartbeatRounds}. */
   private void detectPause() {
     if (replica.isLeader()
         && !followers.all().isEmpty()
@@ -288,14 +285,14 @@ public final class RaftCore {
     }
   }
 
-  /** Compares terms before anything else (thesis 3.3). */
+  /** Compares terms before anything else (Raft thesis §3.3). */
   private void receive(Message message, long incarnation) {
     if (message.to() != replica.self || message.from() == replica.self) {
       return; // not for this replica: a node's address is wrong
     }
-    // Requests from non-members are accepted (thesis 4.1), because a replica that was offline may
-    // not know the current leader, but only while there is no live leader. Replies count only from
-    // a member's registered replica.
+    // Requests from non-members are accepted (Raft thesis §4.1) while there is no live leader,
+    // because a replica that was offline may not know the current leader. Replies count only from
+    // the incarnation that the membership records.
     boolean member = staleReplicas.admits(message.from(), incarnation);
     boolean known = knows(message.from(), incarnation);
     if (message.term() - replica.term() > MAX_TERM_STEP && !(message instanceof PreVoteRequest)) {
@@ -358,8 +355,8 @@ public final class RaftCore {
   }
 
   /**
-   * Handles an implausibly high term. If the sender is a member, raises our term by one step:
-   * forged messages may have raised the group's term, and this replica must be able to catch up.
+   * Handles an implausibly high term from a member by adding {@link #MAX_TERM_STEP} to ours. Forged
+   * messages may have raised the group's term, and this replica must be able to catch up.
    */
   private void approachTerm(Message message, boolean known) {
     boolean ignored = message instanceof VoteRequest request && election.ignores(request);
@@ -368,9 +365,7 @@ public final class RaftCore {
     }
   }
 
-  /**
-   * @param known see {@link ReplicaState#knows}
-   */
+  /** Checks the term of a leader's message; {@code known} is whether the sender is a member. */
   private boolean admitsFromLeader(Message message, boolean known) {
     if (message.term() < replica.term()) {
       follower.answerStaleLeader(message);
@@ -386,9 +381,9 @@ public final class RaftCore {
   }
 
   /**
-   * An answer to a message of an earlier term is ignored (H18). An answer of a later term ends
-   * ours, unless its sender is no member: a removed replica may have raised its term while it was
-   * disconnected, and no member follows it (H49).
+   * Returns whether to process a reply, which must not be of an earlier term (hazard H18). A later
+   * term makes this replica a follower, unless the sender is not a member: a removed replica may
+   * have raised its term while disconnected, and no member follows it (hazard H49).
    */
   private boolean admitsReply(Message reply, boolean known) {
     if (reply.term() > replica.term()) {
@@ -438,7 +433,7 @@ public final class RaftCore {
     }
   }
 
-  /** The transitions between roles, with everything that begins and ends with them. */
+  /** Performs the role transitions, starting and stopping the components of each role. */
   private final class Roles implements RoleChange {
     @Override
     public void toFollower(long term, int leader) {
@@ -452,7 +447,7 @@ public final class RaftCore {
       quiescence.wake();
       election.campaignEnded();
       if (led) {
-        // From here on no message of the old term is sent (H16).
+        // From here on no message of the old term is sent (hazard H16).
         reads.refuseAll(Refusal.NOT_LEADER);
         transfer.leadershipLost();
         followers.stop();
@@ -467,7 +462,7 @@ public final class RaftCore {
     public void toPreCandidate() {
       election.campaignEnded();
       replica.role = Role.PRE_CANDIDATE;
-      replica.leader = 0; // otherwise it would refuse other pre-votes (H15)
+      replica.leader = 0; // or this replica would refuse others' pre-votes (hazard H15)
     }
 
     @Override
@@ -495,7 +490,7 @@ public final class RaftCore {
   }
 
   /**
-   * Time at which the next {@link Input.Tick} is due; {@link Long#MAX_VALUE} for never. Outside a
+   * Returns when the next {@link Input.Tick} is due, or {@link Long#MAX_VALUE} if never. Outside a
    * leadership transfer, a leader without followers and a replica that may not campaign need none.
    */
   public long nextDeadlineNanos() {
@@ -516,17 +511,17 @@ public final class RaftCore {
         : Math.min(deadline, quiescence.nextHeartbeatNanos());
   }
 
-  /** Whether heartbeats pause: the node must send keep-alives, and report those it receives. */
+  /** Returns whether heartbeats are paused, so that the node must send and report keep-alives. */
   public boolean isQuiescent() {
     return quiescence.isPaused();
   }
 
   /**
-   * Entries {@code from..to}, both covered by {@link Effect.ApplyUpTo}: at least one, then only
-   * while they fit into {@code maxBytes}.
+   * Returns the entries {@code from..to}, which {@link Effect.ApplyUpTo} must have covered: at
+   * least one, and otherwise as many as fit into {@code maxBytes}.
    *
-   * @throws IllegalStateException when they are not in the log, or no longer
-   * @throws java.io.UncheckedIOException when the disk fails or a record is damaged
+   * @throws IllegalStateException if the entries are not in the log
+   * @throws java.io.UncheckedIOException if the disk fails or a record is damaged
    */
   public List<Entry> entries(long from, long to, long maxBytes) {
     if (to > replica.commitment.announcedIndex()) {
@@ -537,30 +532,27 @@ public final class RaftCore {
     return replica.log.slice(from, to, maxBytes);
   }
 
-  /**
-   * The members of the effective membership and, until that is committed, those of the memberships
-   * before it.
-   */
+  /** Returns the members of the last committed membership and of all later ones. */
   public SortedMap<Integer, Member> contacts() {
     return replica.memberships.membersSince(replica.commitment.index());
   }
 
-  /** The checksum of the log up to {@code index}; 0 when unknown. */
+  /** Returns the chained checksum of the log up to {@code index}, or 0 if it is unknown. */
   public int chainAt(long index) {
     return replica.log.chainAt(index);
   }
 
-  /** The membership effective at {@code index}, which is not below the log's base. */
+  /** Returns the membership in effect at {@code index}, which is not below the log's base. */
   public Membership membershipAt(long index) {
     return replica.memberships.at(index);
   }
 
-  /** Whether the log names this replica of the node as a member. */
+  /** Returns whether the log lists this incarnation of the node as a member. */
   public boolean knows(int node, long incarnation) {
     return replica.knows(node, incarnation);
   }
 
-  /** The largest value that a quorum of the effective membership has reached. */
+  /** Returns the largest value that a quorum of the latest membership has reached. */
   public long reachedByQuorum(IntToLongFunction valueOf) {
     return replica.quorum().reached(valueOf);
   }

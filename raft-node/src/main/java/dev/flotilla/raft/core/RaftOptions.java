@@ -1,23 +1,24 @@
 package dev.flotilla.raft.core;
 
 /**
- * Timings and limits of one group. Times are in nanoseconds of the monotonic clock.
+ * The Raft timeouts and limits of one group. Times are in nanoseconds of the monotonic clock.
  *
  * @param heartbeatNanos interval between a leader's heartbeats
  * @param electionTimeoutMinNanos lower end of the random election timeout; also how long a follower
- *     refuses to vote for others after it heard from a leader (thesis 4.2.3, 9.6)
+ *     refuses to vote for others after it heard from a leader (Raft thesis §4.2.3, 9.6)
  * @param electionTimeoutMaxNanos upper end of the random election timeout
  * @param leaderLostElectionNanos upper end of the random timeout once the connection to the leader
  *     broke: this only shortens the wait, safety never depends on it
  * @param maxAppendBytes limit for the entries in one AppendEntries
  * @param maxInflightBytes limit for unacknowledged entries sent to one follower
  * @param maxInflightAppends limit for unacknowledged AppendEntries sent to one follower
- * @param maxUncommittedBytes a leader refuses proposals beyond this many uncommitted bytes (H52)
+ * @param maxUncommittedBytes a leader refuses proposals beyond this many uncommitted bytes (hazard
+ *     H52 in docs/internals/hazards.md)
  * @param maxCachedBytes limit for the log's tail kept in memory
- * @param transferTimeoutNanos a leadership transfer that takes longer fails (H51)
+ * @param transferTimeoutNanos a leadership transfer that takes longer fails (hazard H51)
  * @param leaseReads whether lease reads may be answered without a quorum round
- * @param leaseMarginNanos how much shorter than the minimum election timeout a lease is
- * @param quiesce whether a leader lets heartbeats pause while its group is idle
+ * @param leaseMarginNanos the amount by which a lease is shorter than the minimum election timeout
+ * @param quiesce whether a leader pauses its heartbeats while its group is idle
  */
 public record RaftOptions(
     long heartbeatNanos,
@@ -81,7 +82,10 @@ public record RaftOptions(
         wanted);
   }
 
-  /** Interval of the keep-alives between nodes that share a quiescent group. */
+  /**
+   * Returns the interval of the node-to-node keep-alives that replace the heartbeats of idle
+   * groups.
+   */
   public long keepAliveNanos() {
     return Math.max(heartbeatNanos, electionTimeoutMinNanos / 3);
   }

@@ -5,17 +5,21 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 
 /**
- * Linearizable reads without log entries (thesis 6.4). A read waits for a heartbeat round that is
- * SENT after the read arrived, and that a quorum answers. The answers prove that no other leader
- * was elected before the round, so the commit index noted then covers every write acknowledged
- * before the read arrived (H2, H3). No read is served before an entry of the term is committed
- * (H1): until then a new leader's commit index may be lower than its predecessor's.
+ * Serves linearizable reads without log entries (Raft thesis §6.4). A read waits for a heartbeat
+ * round that is <em>sent</em> after the read arrived, and that a quorum acknowledges. The replies
+ * prove that no other leader was elected before the round, so the commit index noted then covers
+ * every write acknowledged before the read arrived (hazards H2, H3 in docs/internals/hazards.md).
+ * No read is served before an entry of the term is committed (hazard H1): until then a new leader's
+ * commit index may be lower than its predecessor's.
  *
- * <p>Reads that arrive together share a round. A few rounds may be in flight at once; further reads
- * wait for the next one. A lost round costs only time: a later one confirms its reads too.
+ * <p>Reads that arrive together share a round. A few rounds may be in flight concurrently; further
+ * reads wait for the next one. A lost round costs only time: a later one confirms its reads too.
  */
 final class ReadIndex {
-  /** More concurrent rounds would add messages without making reads faster. */
+  /**
+   * The maximum number of rounds in flight for reads. More concurrent rounds would add messages
+   * without making reads faster.
+   */
   private static final int MAX_ROUNDS_AWAITED = 4;
 
   private static final int MAX_PENDING = 65_536;
@@ -40,13 +44,16 @@ final class ReadIndex {
   private final HeartbeatRounds rounds;
   private final LeadershipTransfer transfer;
 
-  /** Rounds in flight, ascending; each was sent after the last of its reads arrived. */
+  /**
+   * The batches whose rounds are in flight, oldest first. Each round was sent after the last read
+   * of its batch arrived.
+   */
   private final ArrayDeque<Batch> awaited = new ArrayDeque<>();
 
   /** Reads that wait for the next round. */
   private Batch gathering = new Batch();
 
-  /** Invariant: the number of reads in {@code gathering} and {@code awaited}. */
+  /** The number of reads in {@code gathering} and {@code awaited}. */
   private int pending;
 
   ReadIndex(ReplicaState replica, HeartbeatRounds rounds, LeadershipTransfer transfer) {
@@ -57,7 +64,7 @@ final class ReadIndex {
 
   void read(long readId, boolean lease) {
     if (transfer.hasSentTimeoutNow()) {
-      refuse(readId, Refusal.TRANSFERRING); // another leader may exist at any moment (H7)
+      refuse(readId, Refusal.TRANSFERRING); // another leader may exist at any moment (hazard H7)
       return;
     }
     if (pending >= MAX_PENDING) {
@@ -81,7 +88,7 @@ final class ReadIndex {
     return replica.nowNanos < leaseEndNanos();
   }
 
-  /** End of the lease for reads; {@link Progress#NEVER} when there is none. */
+  /** Returns the end of the lease for reads; {@link Progress#NEVER} when there is none. */
   long leaseEndNanos() {
     boolean leased =
         replica.isLeader()
@@ -91,7 +98,10 @@ final class ReadIndex {
     return leased ? rounds.leaseEndNanos() : Progress.NEVER;
   }
 
-  /** Sends a heartbeat round. It also confirms the waiting reads, if they may be served yet. */
+  /**
+   * Sends a heartbeat round, and attaches the waiting reads to it if an entry of this term is
+   * committed.
+   */
   void startRound() {
     rounds.send(false);
     if (gathering.count > 0 && replica.committedInTerm()) {
@@ -103,7 +113,7 @@ final class ReadIndex {
     serveConfirmed();
   }
 
-  /** The first commit of the term releases the reads that waited for it. */
+  /** Starts a round for the reads that were waiting for the first commit of the term. */
   void onCommit() {
     if (gathering.count > 0 && awaited.isEmpty() && replica.committedInTerm()) {
       startRound();

@@ -1,16 +1,17 @@
 package dev.flotilla.raft.core;
 
 /**
- * Which replica of a node this is (H50).
+ * Distinguishes a replica from earlier replicas of the same node, so that a group can detect a node
+ * that lost its data (hazard H50 in docs/internals/hazards.md).
  *
- * @param incarnation random, drawn when the replica was created, never 0; 0 only in {@link #NONE}
- * @param replacement this replica replaces an earlier one of the same node, whose votes and
- *     acknowledgements it has lost. It neither votes nor campaigns before a membership registers
- *     it. A replica with an empty disk cannot know that it is a replacement, and need not: a group
- *     that has registered the earlier one does not count it
+ * @param incarnation a random id chosen when the replica was created; 0 only in {@link #NONE}
+ * @param replacement whether this replica replaces an earlier one of the same node, whose votes and
+ *     acknowledgements it has lost. A replacement neither votes nor campaigns before a membership
+ *     records its incarnation. A replica with an empty disk cannot know that it is a replacement,
+ *     and need not: a group that has recorded the earlier incarnation does not count the new one
  */
 public record ReplicaIdentity(long incarnation, boolean replacement) {
-  /** For replicas without an incarnation. */
+  /** The identity of a replica without an incarnation. */
   public static final ReplicaIdentity NONE = new ReplicaIdentity(0, false);
 
   public static ReplicaIdentity of(long incarnation) {

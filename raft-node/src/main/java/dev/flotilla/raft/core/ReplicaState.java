@@ -3,14 +3,24 @@ package dev.flotilla.raft.core;
 import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 
-/** State that the parts of one replica share. Each field is changed by one part only. */
+/**
+ * The Raft state that the components of a {@link RaftCore} share. Each field is changed by only one
+ * component.
+ *
+ * <p>The effective membership is the latest one in the log, committed or not. An incarnation is a
+ * replica's random id, which changes when the replica loses its data; the membership registers the
+ * one valid incarnation of each node. A group is initialised once any member is registered.
+ */
 final class ReplicaState {
   final int self;
   final ReplicaIdentity identity;
   final RaftOptions options;
   final RandomGenerator random;
 
-  /** By node: the round trip if it is in another site, and otherwise 0. Safety never needs it. */
+  /**
+   * Maps a node id to the round-trip time if the node is in another data centre, and otherwise to
+   * 0. Safety never depends on these values.
+   */
   final IntToLongFunction distances;
 
   final VoteState voteState;
@@ -19,22 +29,22 @@ final class ReplicaState {
   final Commitment commitment;
   final Outbox out;
 
-  /** Changed by {@link RoleChange} only. */
+  /** The current role. Changed by {@link RoleChange} only. */
   Role role = Role.FOLLOWER;
 
   /**
-   * The leader of the current term; 0 when unknown or timed out. Changed by {@link RoleChange}
+   * The leader of the current term, or 0 if unknown or timed out. Changed by {@link RoleChange}
    * only. At most one node per term is ever named here.
    */
   int leader;
 
   /**
-   * The highest index at which a peer reported a committed membership without this node; 0 for
-   * none. See {@link #isRemovalReported}.
+   * The highest index at which a peer reported a committed membership without this node, or 0 if
+   * there is none. See {@link #isRemovalReported}.
    */
   private long reportedRemovalIndex;
 
-  /** Monotonic time of the current step. */
+  /** The monotonic time of the current {@link RaftCore#step}. */
   long nowNanos;
 
   ReplicaState(
@@ -74,8 +84,9 @@ final class ReplicaState {
   }
 
   /**
-   * Whether this replica may campaign. It must be a voter of a membership in its log that is, or
-   * may be, committed (H49). The effective membership alone is not enough:
+   * Returns whether this replica may campaign. It must be a voter of a membership in its log that
+   * is, or may be, committed (hazard H49 in docs/internals/hazards.md). The effective membership
+   * alone is not enough:
    *
    * <pre>
    *   n3   led {3,4}, appended {4} and restarted: {4} is effective, the commit index is forgotten
@@ -85,11 +96,11 @@ final class ReplicaState {
    * <p>n4 needs the vote of n3, which has the longer log and refuses. So n3 must lead once more,
    * although it is being removed and no longer knows that {3,4} was committed.
    *
-   * <p>The voter must also be this incarnation (H50): the latest membership that contains the node
-   * has registered it, or no member is registered yet. In a membership not known to be committed,
-   * the outgoing half does not count: the node may be there because of its earlier replica, see
-   * {@link MembershipReconciler}. If it is not, the membership before has the node among its
-   * incoming voters.
+   * <p>The voter must also be this incarnation (hazard H50): the latest membership that contains
+   * the node has registered it, or no member is registered yet. In a membership not known to be
+   * committed, the outgoing voters of a joint configuration do not count: the node may be among
+   * them because of its earlier incarnation; see {@link MembershipReconciler}. Otherwise the
+   * previous membership has the node among its incoming voters.
    *
    * <p>A replica that was notified of its removal may not campaign either.
    */
@@ -98,12 +109,13 @@ final class ReplicaState {
   }
 
   /**
-   * Whether a campaign of this replica needs the votes of all voters. While it knows of no
-   * registered member, it cannot tell a voter without data from one that lost its disk (H50):
+   * Returns whether a campaign of this replica needs the votes of all voters. While it knows of no
+   * registered member, it cannot tell a voter without data from one that lost its disk (hazard
+   * H50):
    *
    * <pre>
    *   n1, n2, n3 are the group; n1 loses its disk and n4 takes its place; later n2 loses its disk
-   *   n1, restarted with its old configuration, and n2 are two of three that know nothing
+   *   n1, restarted with its old configuration, and n2 are a majority with empty logs
    * </pre>
    *
    * <p>n3 has the log and refuses. Once the group is initialised, a moment after its first
@@ -114,14 +126,15 @@ final class ReplicaState {
     return identity.incarnation() != 0 && !memberships.effective().isInitialised();
   }
 
-  /** A peer reports that the membership committed at {@code index} excludes this node. */
+  /** Records a peer's report that the membership committed at {@code index} excludes this node. */
   void onRemovalReported(long index) {
     reportedRemovalIndex = Math.max(reportedRemovalIndex, index);
   }
 
   /**
-   * Whether a peer reported a removal that this replica's log does not contain (H49). The report
-   * stays true, but a later membership in the log may have added the node again, and then counts.
+   * Returns whether a peer reported a removal that this replica's log does not contain (hazard
+   * H49). The report stays true, but a later membership in the log may have added the node again,
+   * and then takes precedence.
    *
    * <p>The group does not need such a replica as its leader. Either its log lacks a committed
    * entry, so that it could not win; or it holds everything committed up to the removal, and so
@@ -132,10 +145,10 @@ final class ReplicaState {
   }
 
   /**
-   * Whether this replica may vote. It usually may, even if it is no voter by its own log: the
-   * candidate decides whether the vote counts, by a membership that may not have arrived here yet
-   * (H47). It may not vote if another replica of its node is registered, if it replaces a lost one
-   * and is not registered yet (H50), or if it knows no membership.
+   * Returns whether this replica may vote. It usually may, even if it is not a voter according to
+   * its own log: the candidate decides whether the vote counts, by a membership that may not have
+   * arrived here yet (hazard H47). It may not vote if another replica of its node is registered, if
+   * it replaces a lost one and is not registered yet (hazard H50), or if it knows no membership.
    */
   boolean mayVote() {
     Membership membership = memberships.lastContaining(self, commitment.index());
@@ -146,28 +159,28 @@ final class ReplicaState {
     return registered == 0 ? !identity.replacement() : registered == identity.incarnation();
   }
 
-  /** Whether the membership known to be committed, or a later one, contains the node. */
+  /** Returns whether the membership known to be committed, or a later one, contains the node. */
   boolean isMember(int node) {
     return memberships.lastContaining(node, commitment.index()) != null;
   }
 
   /**
-   * Whether the node is not a member according to our log; it may have joined since. False if this
-   * replica has no membership yet.
+   * Returns whether the node is not a member according to our log; it may have joined since. False
+   * if this replica has no membership yet.
    */
   boolean isOutsider(int node) {
     return !memberships.effective().isEmpty() && !isMember(node);
   }
 
-  /** Whether the log names this replica of the node as a member. */
+  /** Returns whether the log lists this incarnation of the node as a member. */
   boolean knows(int node, long incarnation) {
     return isMember(node) && acceptsIncarnation(node, incarnation);
   }
 
   /**
-   * Whether a campaign may count the vote of a node's replica. An unregistered one counts only
-   * while no member is registered. Later it may have voted or acknowledged entries, and lost that,
-   * before the group could register it.
+   * Returns whether a candidate may count the vote of this incarnation of the node. An unregistered
+   * replica counts only until the group is initialised. After that, the node may have voted or
+   * acknowledged entries and then lost its data before the group could register it.
    */
   boolean voteCounts(int node, long incarnation) {
     Membership membership = memberships.effective();
@@ -176,9 +189,9 @@ final class ReplicaState {
   }
 
   /**
-   * Whether a leader accepts a node's replica as the member. An unregistered one is accepted: its
-   * acknowledgements count, its vote does not. So every quorum that elects a leader shares a
-   * registered replica with every quorum that commits.
+   * Returns whether a leader accepts a node's replica as the member. An unregistered one is
+   * accepted: its acknowledgements count, its vote does not. So every quorum that elects a leader
+   * shares a registered replica with every quorum that commits.
    */
   boolean acceptsIncarnation(int node, long incarnation) {
     Membership membership = memberships.lastContaining(node, commitment.index());
@@ -203,8 +216,8 @@ final class ReplicaState {
   }
 
   /**
-   * Whether an entry of the current term is committed. Only then is the commit index known to be
-   * current (H1).
+   * Returns whether an entry of the current term is committed. Only then is the commit index known
+   * to be current (hazard H1).
    */
   boolean committedInTerm() {
     return log.termAt(commitment.index()) == voteState.term();

@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.function.IntToLongFunction;
 
 /**
- * A leader's log and its replication (thesis 3.5, 10.2). Entries are sent to the followers while
- * they are still being written to the leader's own disk. The leader counts itself towards a commit
- * only after {@link Input.LogDurable}.
+ * The leader's side of log replication, with pipelining (Raft thesis §3.5, §10.2). Entries are sent
+ * to the followers while they are still being written to the leader's own disk. The leader counts
+ * itself towards a commit only after {@link Input.LogDurable}.
+ *
+ * <p>A round is one numbered broadcast of heartbeats. A log's base is the position just before its
+ * first entry.
  */
 final class Replication {
   private static final byte[] NOTHING = new byte[0];
@@ -35,7 +38,7 @@ final class Replication {
 
   /**
    * Begins the leader's term with an entry of that term: older entries may not be committed by
-   * counting replicas (H22).
+   * counting replicas (hazard H22 in docs/internals/hazards.md).
    */
   void start() {
     uncommitted.reset(replica.log.lastIndex() + 1);
@@ -44,8 +47,8 @@ final class Replication {
   }
 
   /**
-   * Whether the limit of uncommitted bytes leaves room for a payload. The first payload always
-   * fits, however large.
+   * Returns whether a payload fits within the limit on uncommitted bytes. If nothing is
+   * uncommitted, a payload of any size fits.
    */
   boolean hasRoomFor(byte[] payload) {
     return uncommitted.total() == 0
@@ -70,8 +73,8 @@ final class Replication {
   }
 
   /**
-   * Sends everything that the follower may be sent now. Terminates: every iteration fills the
-   * window, pauses, or reaches the log's end.
+   * Sends everything that the follower may be sent now. The loop terminates, because every
+   * iteration fills the in-flight window further, pauses, or reaches the log's end.
    */
   void sendTo(Progress progress) {
     while (true) {
@@ -116,7 +119,7 @@ final class Replication {
     progress.inflights.sent(progress.nextIndex - 1, bytes, rounds.current(), replica.nowNanos);
   }
 
-  /** Handles an answer of the current term; the caller has dropped older ones (H18). */
+  /** Handles a reply of the current term; the caller has dropped older ones (hazard H18). */
   void onAppendEntriesReply(Progress progress, AppendEntriesReply reply) {
     rounds.heardFrom(progress);
     if (reply.success()) {
@@ -136,7 +139,7 @@ final class Replication {
       return;
     }
     progress.differsAt = 0;
-    // Within a term a follower's log never shrinks, so a delayed or duplicate answer is still true.
+    // Within a term a follower's log never shrinks, so a delayed or duplicate reply is still true.
     progress.matchIndex = Math.max(progress.matchIndex, matchIndex);
     progress.nextIndex = Math.max(progress.nextIndex, progress.matchIndex + 1);
     snapshots.matched(progress);
@@ -144,7 +147,7 @@ final class Replication {
       case PROBE -> progress.toReplicate();
       case SNAPSHOT -> {
         if (progress.matchIndex >= replica.log.base().index()) {
-          progress.toReplicate(); // installed, or caught up without it
+          progress.toReplicate(); // the snapshot is installed, or was not needed
         }
       }
       case REPLICATE -> progress.inflights.acknowledged(progress.matchIndex, replica.nowNanos);
@@ -162,13 +165,17 @@ final class Replication {
     if (stale) {
       return;
     }
-    // The follower skipped what cannot match on its side; skip what cannot match on ours (H24).
+    // The hint skips the follower's entries that cannot match. Skip such entries of the leader's
+    // log too (hazard H24).
     long agree =
         Math.min(reply.hintIndex(), replica.log.lastNotAbove(reply.hintIndex(), reply.hintTerm()));
     progress.toProbe(Math.min(refused, agree + 1));
   }
 
-  /** A round was acknowledged, so earlier appends that are still unacknowledged were lost. */
+  /**
+   * Detects lost messages. Replies arrive in order, so an append that is still unacknowledged when
+   * a later round is acknowledged was lost.
+   */
   void onRoundAnswered(Progress progress, long round) {
     switch (progress.state) {
       case PROBE -> {
@@ -190,8 +197,8 @@ final class Replication {
   }
 
   /**
-   * The connection broke: appends in flight may be lost. The answer to a later round resumes
-   * sending.
+   * Pauses replication after a broken connection, which may have lost the appends in flight. The
+   * reply to a later round resumes it.
    */
   void onUnreachable(Progress progress) {
     if (progress.state != Progress.State.SNAPSHOT) {
@@ -202,8 +209,8 @@ final class Replication {
 
   /**
    * Commits what a quorum has stored. Only entries of the current term are committed by counting
-   * replicas; older ones are committed with them (thesis 3.6.2, H22). Counter-example (thesis
-   * figure 3.7):
+   * replicas; older ones are committed with them (Raft thesis §3.6.2, hazard H22). Counter-example
+   * (Raft thesis, figure 3.7):
    *
    * <pre>
    *   index   1 2 3

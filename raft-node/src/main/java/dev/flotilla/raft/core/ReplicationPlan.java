@@ -1,19 +1,20 @@
 package dev.flotilla.raft.core;
 
 /**
- * Decides what a follower is sent next. {@link #next} has an answer for every state, so that no
- * follower is forgotten (H43). This class also decides which entries compaction must keep for
- * followers that receive a snapshot.
+ * Decides whether the leader sends a follower entries, a snapshot or nothing. {@link #next} covers
+ * every state, so that no follower is left stalled (hazard H43 in docs/internals/hazards.md). This
+ * class also decides how far compaction may advance the log's base (the position just before its
+ * first entry).
  *
  * <p>After a snapshot a follower needs the entries that follow it. If the log were compacted past
  * the snapshot during the transfer, the follower would need another one, and under steady writes
- * this would never end. So the log keeps these entries until the follower has caught up, but for at
- * most {@link #PIN_NANOS} more than the transfer may take: a slow follower must not fill the
- * leader's disk (H53).
+ * this would never end. So these entries are pinned until the follower has caught up, but for at
+ * most {@link #PIN_NANOS} longer than the transfer may take: a slow follower must not fill the
+ * leader's disk (hazard H53).
  *
- * <p>A snapshot costs far more than the log if the state is large, or on a link between sites. The
- * log then keeps all that a follower lacks, however silent or slow it is, until the node says that
- * it has no room.
+ * <p>A snapshot costs far more than the log if the state is large or the follower is in another
+ * data centre. The log then retains all entries that a follower lacks, however slow or unresponsive
+ * it is, until the node reports that it has no space.
  */
 final class ReplicationPlan {
   static final long PIN_NANOS = 60_000_000_000L;
@@ -31,7 +32,10 @@ final class ReplicationPlan {
   /** The highest index up to which the state machine has requested compaction. */
   private long wantedIndex;
 
-  /** As of the last request. */
+  /**
+   * The expected duration of a snapshot transfer. This field and the next two are copied from the
+   * last compaction request.
+   */
   private long transferNanos;
 
   private boolean hasRoom;
@@ -47,7 +51,7 @@ final class ReplicationPlan {
       return Next.WAIT;
     }
     if (progress.nextIndex <= base.index()) {
-      // prevIndex = nextIndex - 1 lies before the base, so its term is no longer known.
+      // prevIndex = nextIndex - 1 is before the base, so its term is no longer known.
       return nowNanos < progress.snapshotRetryNanos ? Next.WAIT : Next.SNAPSHOT;
     }
     if (progress.state == Progress.State.PROBE) {
@@ -68,7 +72,8 @@ final class ReplicationPlan {
       return;
     }
     if (!success) {
-      // The follower may be down: continue when it answers a round, and delay the next snapshot.
+      // The follower may be down: continue when it replies to a heartbeat, and delay the next
+      // snapshot.
       progress.pinnedUntilNanos = Progress.NEVER;
       progress.snapshotRetryNanos = replica.nowNanos + replica.options.electionTimeoutMinNanos();
       progress.toProbe(progress.matchIndex + 1);
@@ -76,7 +81,7 @@ final class ReplicationPlan {
       return;
     }
     // The snapshot is delivered, but not installed. The follower acknowledges the installation with
-    // an AppendEntriesReply. If that is lost, its answer to a later round ends the wait.
+    // an AppendEntriesReply. If that is lost, the reply to a later heartbeat round ends the wait.
     progress.snapshotDelivered = true;
     progress.snapshotIndex = index;
     progress.pinnedIndex = Math.max(progress.pinnedIndex, index);
@@ -93,7 +98,9 @@ final class ReplicationPlan {
     }
   }
 
-  /** Remembers the index: what cannot be compacted yet is compacted later. */
+  /**
+   * Compacts the log as far as possible now, and remembers the requested index for later attempts.
+   */
   void compact(Input.Compact request) {
     transferNanos = request.transferNanos();
     hasRoom = request.hasRoom();
@@ -103,7 +110,8 @@ final class ReplicationPlan {
   }
 
   /**
-   * The follower needs the entries after this index, unless a snapshot must replace them anyway.
+   * Returns the index after which the follower needs entries, or {@link Long#MAX_VALUE} if it needs
+   * a snapshot anyway.
    */
   private long lacksAfter(Progress progress) {
     long index = Math.max(progress.matchIndex, progress.pinnedIndex);

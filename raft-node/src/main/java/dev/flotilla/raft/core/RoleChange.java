@@ -1,11 +1,11 @@
 package dev.flotilla.raft.core;
 
-/** The transitions between roles, requested by the parts of a replica. */
+/** The transitions between Raft roles, which the components of a {@link RaftCore} request. */
 interface RoleChange {
   /**
    * Becomes a follower or learner in {@code term}, the current one or a later one.
    *
-   * @param leader the leader of that term; 0 when unknown
+   * @param leader the leader of that term, or 0 if unknown
    */
   void toFollower(long term, int leader);
 

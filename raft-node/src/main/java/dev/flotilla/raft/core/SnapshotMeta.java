@@ -1,19 +1,27 @@
 package dev.flotilla.raft.core;
 
 /**
- * The position before a log's first entry, and the membership effective there. A new log begins
+ * The metadata of a Raft snapshot: the last included index and term, and the membership in effect
+ * there. This record also describes the position just before a log's first entry. A new log begins
  * after index 0 and term 0, with the bootstrap membership.
  *
- * @param chain checksum of the log up to there, see {@link LogChain}; 0 when unknown
+ * @param chain the chained checksum of the log up to this position ({@link LogChain}), or 0 if
+ *     unknown
  */
 public record SnapshotMeta(long index, long term, int chain, Membership membership) {
 
-  /** A new log, or one that lost what came before this position. */
+  /**
+   * Creates the metadata for a new log (index 0), or for a log whose checksum is unknown because
+   * its earlier entries were lost.
+   */
   public SnapshotMeta(long index, long term, Membership membership) {
     this(index, term, index == 0 ? LogChain.START : LogChain.UNKNOWN, membership);
   }
 
-  /** A new log that begins after a given state. */
+  /**
+   * Returns the metadata for a new log that starts from an existing state, with a fresh checksum
+   * chain.
+   */
   public static SnapshotMeta first(long index, long term, Membership membership) {
     return new SnapshotMeta(index, term, LogChain.START, membership);
   }

@@ -1,8 +1,8 @@
 package dev.flotilla.raft.core;
 
 /**
- * Reports changes of role and membership at the end of a step. States that the step only passed
- * through are not reported.
+ * Reports changes of role, term, leader and membership at the end of a {@link RaftCore#step}.
+ * Intermediate states within a step are not reported.
  */
 final class SoftState {
   private final ReplicaState replica;

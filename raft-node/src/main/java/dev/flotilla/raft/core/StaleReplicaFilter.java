@@ -2,17 +2,21 @@ package dev.flotilla.raft.core;
 
 import java.util.TreeMap;
 
-/** Detects and reports messages from other replicas of a node than the registered one (H50). */
+/**
+ * Detects and reports messages whose sender is not the registered incarnation of its node (hazard
+ * H50 in docs/internals/hazards.md). An incarnation is a replica's random id, which changes when
+ * the replica loses its data; the membership registers the one valid incarnation of each node.
+ */
 final class StaleReplicaFilter {
   private final ReplicaState replica;
   private final ProgressTracker followers;
 
   private record Report(long incarnation, long atNanos) {}
 
-  /** The last replica reported per node. */
+  /** The last incarnation reported for each node. */
   private final TreeMap<Integer, Report> reported = new TreeMap<>();
 
-  /** Messages of other replicas since start. */
+  /** The number of messages from other incarnations since startup. */
   private long ignored;
 
   StaleReplicaFilter(ReplicaState replica, ProgressTracker followers) {
@@ -20,7 +24,7 @@ final class StaleReplicaFilter {
     this.followers = followers;
   }
 
-  /** Whether the sender is accepted as the member that it claims to be. */
+  /** Returns whether the sender is accepted as the member that it claims to be. */
   boolean admits(int node, long incarnation) {
     Progress progress = followers.find(node);
     if (!replica.acceptsIncarnation(node, incarnation)) {
@@ -44,7 +48,10 @@ final class StaleReplicaFilter {
     return ignored;
   }
 
-  /** Reports a replica once; if two alternate, one per election timeout. */
+  /**
+   * Reports an incarnation once. If two incarnations alternate, reports at most one per election
+   * timeout.
+   */
   private void report(int node, long incarnation) {
     Report before = reported.get(node);
     boolean due =

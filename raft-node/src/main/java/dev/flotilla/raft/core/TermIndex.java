@@ -3,12 +3,13 @@ package dev.flotilla.raft.core;
 import java.util.Arrays;
 
 /**
- * The term of every log position, as runs of equal terms: a log of millions of entries written by
- * three leaders needs three pairs of numbers. Terms never decrease along a log (thesis 3.5), so a
- * run begins where the term grows.
+ * Stores the term of every log position, run-length encoded: a log of millions of entries written
+ * by three leaders needs three pairs of numbers. Terms never decrease along a log (Raft thesis
+ * §3.5), so a run begins where the term grows.
  *
  * <p>Invariant: {@code firstIndexes} and {@code terms} ascend strictly. The first run begins at the
- * log's base, so the base's term stays known after compaction.
+ * log's base (the position just before its first entry), so the base's term stays known after
+ * compaction.
  */
 final class TermIndex {
   private long[] firstIndexes = new long[8];
@@ -59,15 +60,15 @@ final class TermIndex {
     firstIndexes[0] = index;
   }
 
-  /** The term at {@code index}, from the base to the log's end. */
+  /** Returns the term at an index between the base and the log's end, inclusive. */
   long termAt(long index) {
     return terms[runOf(index)];
   }
 
   /**
-   * The largest index not above {@code index} whose term is not above {@code term}; one less than
-   * the base when there is none. After a rejected append, both sides use it to skip a whole term at
-   * a time (H24):
+   * Returns the largest index not above {@code index} whose term is not above {@code term}, or one
+   * less than the base when there is none. After a rejected append, both sides use it to skip a
+   * whole term at a time (hazard H24 in docs/internals/hazards.md):
    *
    * <pre>
    *   index     1 2 3 4 5 6 7 8 9

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The newest entries of the log, in memory: those that are about to be sent or applied, and all
- * that are not on disk yet. Contiguous up to the log's end.
+ * A ring buffer with the newest entries of the Raft log: those that are about to be sent or
+ * applied, and all that are not on disk yet. The entries are contiguous up to the log's end.
  *
- * <p>Invariant: holds exactly the indexes {@code first .. first + size - 1}; {@code bytes} is the
- * sum of their sizes.
+ * <p>Invariant: the buffer holds exactly the indexes {@code first .. first + size - 1}; {@code
+ * bytes} is the sum of their sizes.
  */
 final class UnstableLog {
   private Entry[] buffer = new Entry[64];
@@ -22,7 +22,7 @@ final class UnstableLog {
     first = firstIndex;
   }
 
-  /** Index of the oldest entry held, or of the next one when none is. */
+  /** Returns the index of the oldest cached entry, or of the next entry if the buffer is empty. */
   long first() {
     return first;
   }
@@ -53,7 +53,7 @@ final class UnstableLog {
   }
 
   /**
-   * Removes the oldest entries until the rest fits into {@code maxBytes}; never one above {@code
+   * Removes the oldest entries until the rest fits into {@code maxBytes}, but no entry above {@code
    * durable}.
    */
   void evict(long maxBytes, long durable) {
@@ -82,8 +82,8 @@ final class UnstableLog {
   }
 
   /**
-   * Entries from {@code from}, which is held, to at most {@code to}; limited like {@link
-   * LogReader#read}.
+   * Returns the entries from {@code from}, which must be cached, to at most {@code to}, limited in
+   * size as by {@link LogReader#read}.
    */
   List<Entry> slice(long from, long to, long maxBytes) {
     Entry one = get(from);

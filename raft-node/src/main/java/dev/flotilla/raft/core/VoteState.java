@@ -1,11 +1,11 @@
 package dev.flotilla.raft.core;
 
 /**
- * Term and vote in memory, and whether they still have to be written to disk.
+ * A replica's current term and vote in memory, and whether they still have to be written to disk.
  *
  * <p>Invariant: {@code term} never decreases. {@code vote} is set at most once per term, and
- * cleared only when the term grows (H12): if a step-down cleared it, one term could elect two
- * leaders.
+ * cleared only when the term grows (hazard H12 in docs/internals/hazards.md): if a step-down
+ * cleared it, one term could elect two leaders.
  */
 final class VoteState {
   private long term;

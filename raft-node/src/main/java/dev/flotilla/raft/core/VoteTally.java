@@ -4,7 +4,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The answers to one campaign. Repeated answers count once, and a refusal never revokes a grant.
+ * Counts the votes or pre-votes of one election. Duplicate replies count once, and a refusal never
+ * revokes a grant.
  */
 final class VoteTally {
   enum Outcome {
@@ -18,9 +19,6 @@ final class VoteTally {
   private final Set<Integer> granted = new HashSet<>();
   private final Set<Integer> refused = new HashSet<>();
 
-  /**
-   * @param all whether the votes of all voters are needed
-   */
   VoteTally(Quorum quorum, boolean all) {
     this.quorum = quorum;
     this.all = all;

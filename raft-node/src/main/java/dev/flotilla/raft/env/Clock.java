@@ -2,9 +2,12 @@ package dev.flotilla.raft.env;
 
 /** A monotonic clock and a wall clock. */
 public interface Clock {
-  /** Monotonic nanoseconds from an arbitrary origin, for timeouts and durations. */
+  /** Returns monotonic nanoseconds from an arbitrary origin, for timeouts and durations. */
   long nanoTime();
 
-  /** Milliseconds since 1970. May jump, so it never measures a duration. */
+  /**
+   * Returns the milliseconds since 1970. The value may jump, so it must not be used to measure
+   * durations.
+   */
   long wallMillis();
 }

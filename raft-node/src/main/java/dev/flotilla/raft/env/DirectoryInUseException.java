@@ -3,7 +3,9 @@ package dev.flotilla.raft.env;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The folder is in use by another process, or by another node of this process. */
+/**
+ * Thrown when a data directory is locked by another process, or by another node of this process.
+ */
 public final class DirectoryInUseException extends IOException {
   private static final long serialVersionUID = 1L;
 
@@ -14,7 +16,7 @@ public final class DirectoryInUseException extends IOException {
     this.holderPid = holderPid;
   }
 
-  /** The holder's process id in decimal, or {@code unknown}. */
+  /** Returns the lock holder's process id in decimal, or {@code unknown}. */
   public String holderPid() {
     return holderPid;
   }

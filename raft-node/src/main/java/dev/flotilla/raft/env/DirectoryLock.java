@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Prevents two processes from using one folder. It holds an operating-system lock on the file
+ * Prevents two processes from using one directory, by holding an operating-system lock on the file
  * {@code LOCK}. The lock ends with the process, so a stale file never blocks a start. The file
  * holds the holder's pid, for the error message.
  */
@@ -21,9 +21,9 @@ public final class DirectoryLock implements AutoCloseable {
   private static final int MAX_PID_BYTES = 32;
 
   /**
-   * Folders locked by this process. On Linux, closing any channel on a file drops the process's
-   * lock on it, so a second attempt within the process must be refused without opening the file.
-   * The lock belongs to the process; hence the static field.
+   * The directories locked by this process. On Linux, closing any channel on a file drops the
+   * process's lock on it, so a second attempt within the process must be refused without opening
+   * the file. The lock belongs to the process; hence the static field.
    */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
@@ -36,7 +36,7 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Locks the folder; creates it when missing.
+   * Locks the directory, creating it if it is missing.
    *
    * @throws DirectoryInUseException when this or another process holds the lock
    */

@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A node's folder. Paths are relative to it, separated by {@code /}. A file is durable only after
- * both the file (its content) and its folder (its name) are synced (H33).
+ * The file system operations on a node's data directory. Paths are relative to that directory, and
+ * separated by {@code /}. A file is durable only after both the file (its content) and its
+ * directory (its name) are synced (hazard H33 in docs/internals/hazards.md).
  */
 public interface Disk {
 
@@ -19,33 +20,37 @@ public interface Disk {
 
   boolean exists(String path) throws IOException;
 
-  /** Names (not paths) in a folder, ascending; empty when the folder is missing. */
+  /**
+   * Returns the sorted names (not paths) in a directory, or an empty list if the directory is
+   * missing.
+   */
   List<String> list(String directory) throws IOException;
 
-  /** Creates a folder and its missing parents; each parent is synced. */
+  /** Creates a directory and its missing parents; each parent is synced. */
   void createDirectories(String directory) throws IOException;
 
   /**
-   * Renames a file or folder atomically, replacing an existing file. Durable only after both
-   * folders are synced.
+   * Renames a file or directory atomically, replacing an existing file. Durable only after both
+   * directories are synced.
    */
   void rename(String from, String to) throws IOException;
 
-  /** Deletes a file or an empty folder, if it exists. */
+  /** Deletes a file or an empty directory, if it exists. */
   void delete(String path) throws IOException;
 
-  /** Deletes a folder with everything in it, if it exists. */
+  /** Deletes a directory with everything in it, if it exists. */
   void deleteRecursively(String directory) throws IOException;
 
   /**
-   * Makes creations, renames and deletions in this folder durable. {@code ""} is the node's folder.
+   * Makes creations, renames and deletions in this directory durable. {@code ""} is the node's
+   * directory.
    */
   void syncDirectory(String directory) throws IOException;
 
-  /** Free space in bytes. */
+  /** Returns the free space in bytes. */
   long usableBytes() throws IOException;
 
-  /** Used and usable space together, as {@code df} counts it; 0 = unknown. */
+  /** Returns the sum of used and usable space, as {@code df} counts it, or 0 if it is unknown. */
   default long totalBytes() throws IOException {
     return 0;
   }

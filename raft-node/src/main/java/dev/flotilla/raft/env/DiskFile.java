@@ -13,7 +13,7 @@ public interface DiskFile extends AutoCloseable {
 
   /**
    * Makes all writes durable, including the file's size (fdatasync). After a failure the file's
-   * content is unknown, and the caller must not retry (H32).
+   * content is unknown, and the caller must not retry (hazard H32 in docs/internals/hazards.md).
    */
   void sync() throws IOException;
 

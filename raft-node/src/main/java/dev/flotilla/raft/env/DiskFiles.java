@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class DiskFiles {
   private DiskFiles() {}
 
-  /** Replaces the file by a synced one. The caller must sync the folder. */
+  /** Creates or replaces a file, and syncs its content. The caller must sync the directory. */
   public static void write(Disk disk, String path, ByteBuffer content) throws IOException {
     disk.delete(path);
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
@@ -36,7 +36,7 @@ public final class DiskFiles {
     }
   }
 
-  /** The file's first {@code maxBytes}, or fewer if it is shorter. */
+  /** Returns the file's first {@code maxBytes}, or fewer if it is shorter. */
   public static ByteBuffer read(Disk disk, String path, int maxBytes) throws IOException {
     ByteBuffer content = ByteBuffer.allocate(maxBytes);
     try (DiskFile file = disk.open(path, Disk.OpenMode.READ)) {
@@ -49,7 +49,7 @@ public final class DiskFiles {
     return path.substring(0, Math.max(0, path.lastIndexOf('/')));
   }
 
-  /** The checksum of the buffer's remaining bytes, which it consumes. */
+  /** Returns the checksum of the buffer's remaining bytes, which it consumes. */
   public static int crc32c(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes);

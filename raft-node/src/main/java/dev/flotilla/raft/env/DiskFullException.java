@@ -3,8 +3,8 @@ package dev.flotilla.raft.env;
 import java.io.IOException;
 
 /**
- * The disk is full. Unlike other I/O failures this one is temporary: the write can be retried
- * later.
+ * Thrown when the disk is full. Unlike other I/O failures this one is temporary: the write can be
+ * retried later.
  */
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
@@ -20,7 +20,7 @@ public final class DiskFullException extends IOException {
     super(message, cause);
   }
 
-  /** Whether a full disk caused the failure. */
+  /** Returns whether a full disk caused the failure. */
   public static boolean isCauseOf(Throwable failure) {
     Throwable at = failure;
     for (int i = 0; at != null && i < MAX_CAUSES; i++) {

@@ -7,12 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 
-/** Deletes folders of the machine's file system. */
+/** Deletes directory trees in the local file system. */
 public final class FileTree {
   private FileTree() {}
 
   /**
-   * Deletes the folder with everything in it, if it exists. Symbolic links are deleted, not
+   * Deletes the directory with everything in it, if it exists. Symbolic links are deleted, not
    * followed.
    *
    * @throws IOException at the first file that cannot be deleted; the rest stays

@@ -18,18 +18,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A folder of the machine's file system. Each file may be used by one thread at a time.
+ * A {@link Disk} backed by a directory of the local file system. Each file may be used by one
+ * thread at a time.
  *
- * <p>Threads that use it must never be interrupted: an interrupt closes the channel for all its
- * users, and the log cannot continue after that (H38).
+ * <p>Threads that use this class must never be interrupted: an interrupt closes the channel for all
+ * its users, and the log cannot continue after that (hazard H38 in docs/internals/hazards.md).
  */
 public final class NioDisk implements Disk {
   private final Path root;
 
   /**
-   * Creates the folder and its missing parents durably.
+   * Creates the directory and its missing parents durably.
    *
-   * @param root absolute or relative path of the node's folder
+   * @param root absolute or relative path of the node's directory
    */
   public NioDisk(Path root) throws IOException {
     this.root = root.toAbsolutePath().normalize();
@@ -41,9 +42,9 @@ public final class NioDisk implements Disk {
   }
 
   /**
-   * The absolute path, for libraries that open files themselves.
+   * Returns the absolute path, for libraries that open files themselves.
    *
-   * @throws IllegalArgumentException when the path leads out of the folder
+   * @throws IllegalArgumentException when the path leads out of the directory
    */
   public Path resolve(String path) {
     if (path.isEmpty()) {
@@ -137,7 +138,7 @@ public final class NioDisk implements Disk {
 
   @Override
   public long totalBytes() {
-    // Not through a FileStore, which reads the table of mounts each time.
+    // Avoid FileStore, which reads the mount table on every lookup.
     var folder = root.toFile();
     return folder.getTotalSpace() - folder.getFreeSpace() + folder.getUsableSpace();
   }
@@ -152,7 +153,7 @@ public final class NioDisk implements Disk {
   private static void createWithParents(Path directory) throws IOException {
     Deque<Path> missing = new ArrayDeque<>();
     for (Path at = directory; at != null && !Files.isDirectory(at); at = at.getParent()) {
-      // Asked again, because another thread may have created the folder meanwhile.
+      // Check again, because another thread may have created the directory meanwhile.
       if (Files.exists(at) && !Files.isDirectory(at)) {
         throw new FileAlreadyExistsException(at + " is a file, not a folder");
       }
@@ -174,7 +175,7 @@ public final class NioDisk implements Disk {
     }
   }
 
-  /** On Linux a folder can be opened for reading and fsynced like a file. */
+  /** Syncs a directory. On Linux a directory can be opened for reading and fsynced like a file. */
   private static void force(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       throw new FileNotFoundException(directory + " is not a folder");

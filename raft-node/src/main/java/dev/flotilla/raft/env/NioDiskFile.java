@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
+/** A {@link DiskFile} backed by a {@link FileChannel}. */
 final class NioDiskFile implements DiskFile {
   private final FileChannel channel;
 
@@ -32,7 +33,10 @@ final class NioDiskFile implements DiskFile {
     }
   }
 
-  /** fdatasync writes the size only if it changed, which saves a journal write otherwise. */
+  /**
+   * Calls fdatasync, which avoids a write to the file system's journal unless the file's size has
+   * changed.
+   */
   @Override
   public void sync() throws IOException {
     channel.force(false);

@@ -1,11 +1,12 @@
 package dev.flotilla.raft.env;
 
 /**
- * Identifies the owner of a data folder.
+ * Identifies the owner of a data directory.
  *
- * @param clusterId name of the cluster
- * @param node id of the node, from 1
- * @param incarnation random number drawn when the folder is created. A node that lost its folder
- *     gets a new one, so that peers can detect the loss (H50)
+ * @param clusterId the name of the cluster
+ * @param node the id of the node, starting at 1
+ * @param incarnation a random number chosen when the directory is created. A node that lost its
+ *     directory gets a new one, so that peers can detect the loss (hazard H50 in
+ *     docs/internals/hazards.md)
  */
 public record NodeIdentity(String clusterId, int node, long incarnation) {}

@@ -2,16 +2,19 @@ package dev.flotilla.raft.env;
 
 import java.io.IOException;
 
-/** The folder belongs to another node, or its owner is unknown: it must not be used (H50). */
+/**
+ * Thrown when a data directory must not be used, because it belongs to another node, its owner is
+ * unknown (hazard H50 in docs/internals/hazards.md), or its format is unsupported.
+ */
 public final class NodeIdentityException extends IOException {
   private static final long serialVersionUID = 1L;
 
   public enum Problem {
-    /** The file is damaged or missing. */
+    /** The directory's {@code IDENTITY} file is damaged or missing. */
     DAMAGE,
-    /** The folder is intact, and another node's or cluster's. */
+    /** The directory is intact, but belongs to another node or cluster. */
     OWNER,
-    /** The folder is intact, and another version's. */
+    /** The directory is intact, but has the format of another release. */
     FORMAT
   }
 

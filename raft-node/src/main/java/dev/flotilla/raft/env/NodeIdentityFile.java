@@ -13,24 +13,30 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file that names the owner of a node's folder (H50) and the folder's format: a few lines of
- * text, the last one a checksum. It also distinguishes a new folder from one that lost its log.
+ * The {@code IDENTITY} file, which records the owner of a node's data directory (hazard H50 in
+ * docs/internals/hazards.md) and the directory's format version. The file has a few lines of text,
+ * the last of which is a checksum.
  *
- * <p>The file says {@code state new} until the log is created, then {@code state ready} forever. A
- * ready folder without a log has lost its votes.
+ * <p>The file also distinguishes a new directory from one that lost its log. It says {@code state
+ * new} until the log is created, and {@code state ready} from then on. A ready directory without a
+ * log has lost its votes.
  *
- * <p>The first line has the format, from 3 on. The two earlier formats have their numbers swapped
- * there. From format 3 on, the file also has the cluster's level; see {@link NodeLevel}. In a
- * restored cluster it has the generation too.
+ * <p>The first line holds the format version, except that format 1 is written as 2 and format 2 as
+ * 1. From format 3 on, the file also holds the feature level (the cluster-wide version that enables
+ * new formats; see {@link NodeLevel}). In a cluster that was restored from a backup, it also holds
+ * the generation (the random id of that restore).
  */
 public final class NodeIdentityFile {
-  /** The format that only a migration opens. */
+  /** The oldest format, which must be migrated before a node can use the directory. */
   public static final int FORMAT_1 = 1;
 
   private static final String FILE_NAME = "IDENTITY";
   private static final Pattern FIRST_LINE = Pattern.compile("flotilla-node (\\d{1,6})( .*)?");
 
-  /** Release 0.1 quotes the first line when it refuses the folder, and advises moving it away. */
+  /**
+   * The suffix of the first line, addressed to operators. When release 0.1 refuses a directory, it
+   * quotes that line and advises moving the directory away.
+   */
   private static final String NOTE = " (of a newer Flotilla: keep this folder, and start that one)";
 
   private static final int MAX_BYTES = 4096;
@@ -50,7 +56,7 @@ public final class NodeIdentityFile {
     this.level = level;
   }
 
-  /** Opens the folder, or creates one of the newest format. */
+  /** Reads the file, or creates it with the newest format. */
   public static NodeIdentityFile openOrCreate(
       Disk disk, String clusterId, int node, RandomGenerator random, List<String> dataFolders)
       throws IOException {
@@ -58,15 +64,15 @@ public final class NodeIdentityFile {
   }
 
   /**
-   * Reads the file, or creates it with a new incarnation (a random id of this folder).
+   * Reads the file, or creates it with a new incarnation (a random id of this directory).
    *
-   * @param clusterId without line breaks
-   * @param random draws the incarnation
-   * @param dataFolders subfolders that a node creates; if one exists without an identity file,
+   * @param clusterId the cluster's name, without line breaks
+   * @param random generates the incarnation
+   * @param dataFolders subdirectories that a node creates; if one exists without an identity file,
    *     opening fails
-   * @param newFormat of a folder that is created
-   * @throws NodeIdentityException when the folder belongs to another node or cluster, has a format
-   *     that this version cannot serve, or the file is damaged
+   * @param newFormat the format to record if the file is created
+   * @throws NodeIdentityException when the directory belongs to another node or cluster, has a
+   *     format that this version cannot serve, or the file is damaged
    */
   public static NodeIdentityFile openOrCreate(
       Disk disk,
@@ -104,7 +110,7 @@ public final class NodeIdentityFile {
     return created;
   }
 
-  /** Reads the file of this or any earlier format; empty when there is none. */
+  /** Reads a file of the current or any earlier format, or returns empty if there is none. */
   public static Optional<NodeIdentityFile> find(Disk disk, String clusterId, int node)
       throws IOException {
     if (!disk.exists(FILE_NAME)) {
@@ -119,12 +125,12 @@ public final class NodeIdentityFile {
     return format;
   }
 
-  /** The highest level that the cluster is known to have reached. */
+  /** Returns the highest feature level that the cluster is known to have reached. */
   public int level() {
     return level;
   }
 
-  /** Records a format and a level durably. Neither ever goes down. */
+  /** Records a format and a feature level durably. Neither ever decreases. */
   public void raise(int newFormat, int newLevel) throws IOException {
     if (newFormat > Levels.NEWEST || newLevel > newFormat) {
       throw new IllegalArgumentException("format " + newFormat + " at level " + newLevel);
@@ -134,12 +140,12 @@ public final class NodeIdentityFile {
     write();
   }
 
-  /** Which restore made the cluster; 0 = none did. */
+  /** Returns the generation, or 0 if the cluster was never restored. */
   public long generation() {
     return generation;
   }
 
-  /** Records a generation durably. No release before 0.3 opens the folder afterwards. */
+  /** Records a generation durably. No release before 0.3 opens the directory afterwards. */
   public void join(long newGeneration) throws IOException {
     generation = newGeneration;
     raise(Levels.V0_3, level);
@@ -149,7 +155,7 @@ public final class NodeIdentityFile {
     return identity;
   }
 
-  /** Whether the log has been created: from then on, a missing log is a lost log. */
+  /** Returns whether the log has been created: from then on, a missing log is a lost log. */
   public boolean isReady() {
     return ready;
   }

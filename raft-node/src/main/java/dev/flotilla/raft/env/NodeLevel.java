@@ -5,14 +5,15 @@ import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
 /**
- * How far an upgrade has come on a running node. Both numbers are durable and only rise.
+ * The version state of a running node during rolling upgrades and restores. Thread-safe.
  *
- * <p>The <b>format</b> of the folder rises first: from then on no earlier release opens it. The
- * <b>level</b> rises when the whole cluster has: from then on the node refuses peers of an earlier
- * release.
+ * <p>An upgrade first raises the <b>format</b> of the data directory, after which no earlier
+ * release can open it. The <b>feature level</b> (the cluster-wide version that enables new formats)
+ * rises once the whole cluster is upgraded, after which the node refuses peers of an earlier
+ * release. Both numbers are durable and never decrease.
  *
- * <p>The <b>generation</b> is a random number that each restore draws, and 0 in a cluster that was
- * never restored. Nodes of different generations refuse each other. Thread-safe.
+ * <p>The <b>generation</b> is a random number chosen by each restore from a backup, or 0 in a
+ * cluster that was never restored. Nodes of different generations refuse each other.
  */
 public final class NodeLevel {
   private interface Change {
@@ -37,7 +38,10 @@ public final class NodeLevel {
     this.store = store;
   }
 
-  /** The numbers in a folder's identity file. Raise them only after the node has recovered. */
+  /**
+   * Returns an instance backed by the directory's identity file. The values may be raised only
+   * after the node has recovered.
+   */
   public static NodeLevel of(Disk disk, NodeIdentityFile file) {
     NodeIdentity owner = file.identity();
     return new NodeLevel(
@@ -51,7 +55,10 @@ public final class NodeLevel {
                     .orElseThrow(() -> new NodeIdentityException("IDENTITY is gone"))));
   }
 
-  /** For a node whose cluster records no level. It accepts peers of release 0.1. */
+  /**
+   * Returns a non-persistent instance, for a node whose cluster records no feature level. Such a
+   * node accepts peers of release 0.1.
+   */
   public static NodeLevel inMemory() {
     return new NodeLevel(Levels.V0_1, Levels.V0_1, 0, _ -> {});
   }
@@ -65,7 +72,10 @@ public final class NodeLevel {
     isEmpty = nodeIsEmpty;
   }
 
-  /** Records a restore's generation if the node has no data. Returns whether the node is of it. */
+  /**
+   * Records a restore's generation if the node has no data. Returns whether the node now belongs to
+   * that generation.
+   */
   public synchronized boolean joinGeneration(long wanted) throws IOException {
     if (wanted != generation && wanted != 0 && isEmpty.getAsBoolean()) {
       store.save(file -> file.join(wanted));
@@ -83,12 +93,12 @@ public final class NodeLevel {
     return level;
   }
 
-  /** Closes the way back to releases that do not know this format. */
+  /** Raises the format, which prevents a downgrade to releases that do not support it. */
   public void raiseFormat(int wanted) throws IOException {
     raise(wanted, level);
   }
 
-  /** Records that the cluster has reached a level. The format rises with it. */
+  /** Records that the cluster has reached a feature level. The format rises with it. */
   public void raiseLevel(int reached) throws IOException {
     if (reached > level) {
       raise(reached, reached);

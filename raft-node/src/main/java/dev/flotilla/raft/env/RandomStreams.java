@@ -2,7 +2,10 @@ package dev.flotilla.raft.env;
 
 import java.util.random.RandomGenerator;
 
-/** Independent random streams by name: draws from one do not affect the others. */
+/**
+ * A source of named random number generators. The generators are independent: using one does not
+ * affect the numbers of another.
+ */
 public interface RandomStreams {
   RandomGenerator stream(String name);
 }

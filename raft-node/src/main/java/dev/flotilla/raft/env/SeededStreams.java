@@ -22,7 +22,10 @@ public final class SeededStreams implements RandomStreams {
     return new SplittableRandom(mix(seed ^ mix(hash(name))));
   }
 
-  /** FNV-1a with 64 bits. {@link String#hashCode} has only 32, too few for many names. */
+  /**
+   * Computes the 64-bit FNV-1a hash. {@link String#hashCode} has only 32 bits, too few for many
+   * names.
+   */
   private static long hash(String name) {
     long hash = FNV_OFFSET;
     for (int i = 0; i < name.length(); i++) {
@@ -31,7 +34,7 @@ public final class SeededStreams implements RandomStreams {
     return hash;
   }
 
-  /** The finalizer of MurmurHash3: similar seeds give unrelated streams. */
+  /** Applies the finalizer of MurmurHash3, so that similar seeds give unrelated streams. */
   private static long mix(long value) {
     long z = value;
     z = (z ^ (z >>> 33)) * 0xff51afd7ed558ccdL;

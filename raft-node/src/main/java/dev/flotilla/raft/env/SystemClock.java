@@ -1,5 +1,6 @@
 package dev.flotilla.raft.env;
 
+/** The {@link Clock} of the operating system. */
 public final class SystemClock implements Clock {
   @Override
   public long nanoTime() {

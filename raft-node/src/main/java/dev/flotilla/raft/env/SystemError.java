@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Errors of the operating system that the JDK, Netty and RocksDB report only as text. The C library
- * translates that text into the language of the process, so it is asked for its wording too.
+ * translates that text into the language of the process, so this class also matches the translation
+ * that {@code strerror} returns.
  */
 public enum SystemError {
   NO_SUCH_FILE("No such file or directory", 2, 2),
@@ -35,7 +36,7 @@ public enum SystemError {
     this.number = System.getProperty("os.name", "").startsWith("Mac") ? onMacOs : onLinux;
   }
 
-  /** Whether the message of a failure names this error. */
+  /** Returns whether the message of a failure names this error. */
   public boolean isIn(@Nullable String message) {
     if (message == null) {
       return false;
@@ -52,7 +53,10 @@ public enum SystemError {
             || message.contains(new String(translated, StandardCharsets.UTF_8)));
   }
 
-  /** Loaded at the first failure that is not in English, so that no start pays for it. */
+  /**
+   * The localized error texts. Loaded lazily, when a message first fails to match the English text,
+   * so that startup does not pay for the native calls.
+   */
   private static final class Translations {
     static final Map<SystemError, byte[]> BY_ERROR = load();
 
@@ -72,7 +76,7 @@ public enum SystemError {
                 FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
         for (SystemError error : values()) {
           MemorySegment text = (MemorySegment) strerror.invokeExact(error.number);
-          // This charset keeps every byte as it is.
+          // ISO-8859-1 preserves every byte.
           Charset bytes = StandardCharsets.ISO_8859_1;
           texts.put(error, text.reinterpret(MAX_TEXT_BYTES).getString(0, bytes).getBytes(bytes));
         }

@@ -3,8 +3,9 @@ package dev.flotilla.raft.env;
 import java.util.regex.Pattern;
 
 /**
- * What file systems, file servers and desktops put into a folder by themselves. A folder that holds
- * nothing else is empty to its user, who often can neither read nor delete them.
+ * Recognizes the files that file systems, file servers and desktops create automatically. A
+ * directory that contains nothing else counts as empty, because its user often can neither read nor
+ * delete these files.
  */
 public final class SystemFiles {
   private static final Pattern NAMES =

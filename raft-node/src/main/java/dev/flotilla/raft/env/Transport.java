@@ -8,6 +8,9 @@ import java.util.SortedMap;
  * Sends messages to other nodes. Messages may be lost, repeated, delayed and reordered; Raft
  * tolerates all of it. Sending never blocks: when a peer's buffer is full, messages are dropped and
  * counted.
+ *
+ * <p>A node is distant if it is in another data centre. Distant nodes also exchange pulses: small
+ * liveness messages that use a separate connection, so that log entries cannot delay them.
  */
 public interface Transport extends AutoCloseable {
 
@@ -18,25 +21,25 @@ public interface Transport extends AutoCloseable {
    * Sets the nodes to keep connections to, by node id, with the host:port of their gRPC servers.
    * Connections to other nodes are closed.
    *
-   * <p>Called on the loop's thread, in its first pass and after each change, maybe before {@link
-   * #start}; must not block.
+   * <p>Called on the node's event loop, in its first iteration and after each change, possibly
+   * before {@link #start}; must not block.
    */
   default void connect(SortedMap<Integer, String> peers) {}
 
-  /** Whether messages can be sent to the node now. */
+  /** Returns whether messages can be sent to the node now. */
   default boolean isConnected(int node) {
     return true;
   }
 
   /**
-   * The round trip to a node in another site, as last measured. It is 0 for a node in the same data
-   * centre, and while it is unknown. Only speed may depend on it. Thread-safe.
+   * Returns the last measured round-trip time to a distant node, or 0 if the node is in the same
+   * data centre or has not been measured. Only performance may depend on the value. Thread-safe.
    */
   default long distanceNanos(int node) {
     return 0;
   }
 
-  /** Whether the node is distant, and runs a release that knows pulses. Thread-safe. */
+  /** Returns whether the node is distant and runs a release that supports pulses. Thread-safe. */
   default boolean takesPulses(int node) {
     return distanceNanos(node) > 0;
   }

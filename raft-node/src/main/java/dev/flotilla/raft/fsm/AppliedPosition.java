@@ -1,6 +1,9 @@
 package dev.flotilla.raft.fsm;
 
-/** The last log position contained in a state; index 0, term 0 before the first entry. */
+/**
+ * The position of the last log entry that a state machine has applied. Index and term are 0 before
+ * the first entry.
+ */
 public record AppliedPosition(long index, long term) {
   public static final AppliedPosition NONE = new AppliedPosition(0, 0);
 }

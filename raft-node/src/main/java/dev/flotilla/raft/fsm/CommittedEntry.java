@@ -3,19 +3,20 @@ package dev.flotilla.raft.fsm;
 import java.util.List;
 
 /**
- * A committed entry, as the state machine sees it. Entries without commands (a leader's no-op, a
- * membership) are included: they advance the applied position and the clock.
+ * A committed entry, as the state machine sees it. Entries without commands (a leader's no-op or a
+ * membership change) are included, because they advance the applied position and the state
+ * machine's clock.
  *
- * @param stampMillis the leader's wall clock; it may go back between entries, the state machine's
- *     clock may not
- * @param fromClients whether clients sent the commands. Otherwise the entry has the state machine's
- *     own command, see {@link Wake}, which may be privileged
- * @param commands in order
+ * @param stampMillis the leader's wall-clock timestamp. Timestamps may decrease between entries,
+ *     but the state machine's clock must not
+ * @param fromClients whether clients sent the commands. If false, a command is internal and may be
+ *     privileged, such as one that the state machine scheduled with a {@link Wake}
+ * @param commands the commands, in the order in which to apply them
  */
 public record CommittedEntry(
     long index, long term, long stampMillis, boolean fromClients, List<byte[]> commands) {
 
-  /** An entry that no client sent. */
+  /** Creates an entry that no client sent. */
   public CommittedEntry(long index, long term, long stampMillis, List<byte[]> commands) {
     this(index, term, stampMillis, false, commands);
   }

@@ -1,8 +1,8 @@
 package dev.flotilla.raft.fsm;
 
 /**
- * The disk is full. The state is unchanged and can be read. The same call succeeds later, once
- * there is room.
+ * Thrown by a state machine when the disk is full. The state is unchanged and can be read, and the
+ * same call succeeds once space is available.
  */
 public final class NoSpaceException extends StateStorageException {
   private static final long serialVersionUID = 1L;

@@ -1,8 +1,9 @@
 package dev.flotilla.raft.fsm;
 
 /**
- * A state that fits in memory and is saved as a whole. Replicas that apply the same commands must
- * have the same state: no clock, no randomness, no iteration order of a hash table.
+ * A replicated state machine whose state fits in memory and is saved as a whole. Replicas that
+ * apply the same commands must have the same state, so an implementation must not depend on a
+ * clock, randomness or the iteration order of a hash table.
  *
  * <p>All calls for one replica come from one thread. An invalid command or query gets an error
  * result; an exception stops the replica.

@@ -1,8 +1,9 @@
 package dev.flotilla.raft.fsm;
 
 /**
- * The disk under a state machine failed, or the data on it is damaged. The state machine's logic is
- * not at fault. The process cannot continue, except after a {@link NoSpaceException}.
+ * Thrown when the disk under a state machine failed, or the data on it is damaged. The state
+ * machine's logic is not at fault. The process cannot continue, except after a {@link
+ * NoSpaceException}.
  */
 public class StateStorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -10,7 +11,9 @@ public class StateStorageException extends RuntimeException {
   private final boolean damage;
 
   /**
-   * @param damage see {@link #isDamage}
+   * Creates an exception.
+   *
+   * @param damage whether the stored data is corrupt; see {@link #isDamage}
    */
   public StateStorageException(String message, boolean damage) {
     super(message);
@@ -23,9 +26,9 @@ public class StateStorageException extends RuntimeException {
   }
 
   /**
-   * Whether the stored data certainly differs from what was written. The state is then lost and
-   * must be rebuilt from the log or a snapshot. After a mere disk failure, the data may be readable
-   * again later.
+   * Returns whether the stored data certainly differs from what was written. The state is then lost
+   * and must be rebuilt from the log or a snapshot. After a mere disk failure, the data may be
+   * readable again later.
    */
   public final boolean isDamage() {
     return damage;

@@ -1,11 +1,11 @@
 package dev.flotilla.raft.fsm;
 
 /**
- * A command that the state machine schedules itself, such as an expiry tick. This is the only way
- * for a privileged command to enter the log.
+ * A timer of a state machine: a command that it schedules for the leader to propose, such as one
+ * that removes expired keys. Unlike a client's command, this command may be privileged.
  *
- * @param atMillis propose it once the leader's stamps have reached this time; 0 = as soon as there
- *     is a leader
+ * @param atMillis the time, on the clock with which the leader timestamps entries, from which the
+ *     command is due, or 0 to propose it as soon as there is a leader
  * @param command the command to propose; applying it must change {@link StateMachine#wake()}
  */
 public record Wake(long atMillis, byte[] command) {}

@@ -1,9 +1,9 @@
 /**
- * The interface between consensus and a replicated state machine. All calls for one replica come
- * from one thread, the applier's. On a node with several {@code applyThreads} they come from
- * changing threads, one after the other.
+ * The replicated state machine interface, through which Raft applies committed entries. All calls
+ * for one replica come from a single apply thread. On a node with several {@code applyThreads}, the
+ * thread may vary, but the calls never overlap.
  *
- * <p>This package is public: programs that use it keep working in later releases.
+ * <p>This package is public API, and stays backward compatible in later releases.
  */
 @NullMarked
 package dev.flotilla.raft.fsm;

@@ -1,13 +1,14 @@
 package dev.flotilla.raft.log;
 
 /**
- * Runs the log's slow file work: filling the next segment with zeros, deleting old ones. Must run
- * every task, one at a time, in order, and outlive the log. Its thread must never be interrupted
- * (H38).
+ * The executor for the write-ahead log's slow file operations: zero-filling the next segment and
+ * deleting old ones. An implementation must run every task, one at a time and in order, and must
+ * outlive the log. Its thread must never be interrupted, because an interrupt closes file channels
+ * (hazard H38 in docs/internals/hazards.md).
  */
 @FunctionalInterface
 public interface BackgroundWork {
-  /** Runs tasks at once on the caller's thread: for simulation, tests and tools. */
+  /** Runs tasks immediately on the caller's thread, for simulations, tests and tools. */
   BackgroundWork INLINE = Runnable::run;
 
   void submit(Runnable task);

@@ -3,13 +3,14 @@ package dev.flotilla.raft.log;
 import java.nio.ByteBuffer;
 
 /**
- * A valid batch found in a segment.
+ * A valid batch found in a segment file of the write-ahead log. A batch is a checksummed group of
+ * records that were written together; one fsync covers one or more batches.
  *
- * @param position where it starts in the file
- * @param end where the next one starts
- * @param number counts all batches of the log
- * @param syncedBelow batches with smaller numbers were on disk before this one was written
- * @param body its records; a view that is valid until the scanner reads on
+ * @param position the file offset at which the batch starts
+ * @param end the file offset at which the next batch starts
+ * @param number the batch's sequence number within the whole log
+ * @param syncedBelow the number below which all batches were durable before this one was written
+ * @param body the records, as a view that is valid until the {@link SegmentScanner}'s next read
  */
 record Batch(
     long position,

@@ -12,7 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects records in a reusable buffer and writes them to the active segment as batches.
+ * Collects the records of the write-ahead log in a reusable buffer and writes them to the active
+ * segment as checksummed batches. Each segment begins with a checkpoint, which lists every group's
+ * hard state, last index and base (the position just before its first entry).
  *
  * <p>A record's location is known as soon as it is buffered, because the batch is written at the
  * segment's end. Invariants: batches below {@code syncedBelow} are on disk; the buffer's position
@@ -23,7 +25,9 @@ final class BatchWriter {
   private static final int MAX_ZEROS_BYTES = 1 << 20;
   private static final byte[] NO_PAYLOAD = {};
 
-  /** Last index u64, term u64 and vote u32 before the membership. */
+  /**
+   * The size of a checkpoint's fields before the membership: last index u64, term u64 and vote u32.
+   */
   private static final int CHECKPOINT_FIXED_BYTES = 20;
 
   private final ReservedSpace reserved;
@@ -35,16 +39,24 @@ final class BatchWriter {
   private long nextBatch;
   private long syncedBelow;
   private int previousCrc;
+
+  /** Whether a full buffer may be written as a batch before the next sync. */
   private boolean splitting;
+
   private boolean dirty;
 
-  /** Whether a batch written after the last sync proves that it happened. */
+  /**
+   * Whether a batch has been written since the last sync, which proves to recovery that the sync
+   * completed.
+   */
   private boolean sealed;
 
   private long writtenBytes;
 
   /**
-   * @param nextBatch number of the first batch to write; all before it are durable
+   * Creates a writer that appends to the segment.
+   *
+   * @param nextBatch the number of the first batch to write; all before it are durable
    * @param previousCrc checksum of the batch before that, 0 when there is none
    * @param reserved space to release when the disk is full
    */
@@ -112,8 +124,8 @@ final class BatchWriter {
 
   /**
    * Starts a segment with a checkpoint of all groups. Nothing may be buffered. The checkpoint needs
-   * no sync of its own: the next one includes it. It goes into one batch, however large, because
-   * recovery would take half of it for damage.
+   * no separate sync, because the next sync includes it. It goes into one batch, however large,
+   * because recovery would mistake a partial checkpoint for damage.
    */
   void startSegment(Segment next, Collection<GroupState> groups) throws IOException {
     boolean wasDirty = dirty;
@@ -172,8 +184,9 @@ final class BatchWriter {
   }
 
   /**
-   * Writes and syncs everything buffered. Until the first sync all records go into one batch,
-   * however large: it replaces the last sync before the restart, and half of it must not count.
+   * Writes and syncs everything buffered. Until the first sync, all records go into one batch,
+   * however large. That batch rewrites the records of the last sync before the restart, and must
+   * replace them atomically.
    */
   void sync() throws IOException {
     if (buffer.position() > LogFormat.BATCH_HEADER_BYTES) {
@@ -194,14 +207,17 @@ final class BatchWriter {
   }
 
   /**
-   * Proves the last sync by writing a batch after it, usually an empty one. The next sync makes
-   * that batch durable.
+   * Writes a batch, usually an empty one, which proves that the last sync completed. The next sync
+   * makes that batch durable.
    */
   void seal() throws IOException {
     writeBatch();
   }
 
-  /** The write buffer if the location is still buffered, else null; see {@link #bufferOffset}. */
+  /**
+   * Returns the write buffer if the location is still buffered, else null; see {@link
+   * #bufferOffset}.
+   */
   @Nullable ByteBuffer bufferHolding(long location) {
     return LogPointer.sequence(location) == segment.sequence
             && LogPointer.offset(location) >= segment.end()
@@ -265,8 +281,7 @@ final class BatchWriter {
       if (!reserved.release(e)) {
         throw e;
       }
-      // Bytes after the segment's end do not count, so the batch is written to the same place
-      // again.
+      // Bytes after the segment's end are ignored, so the batch is written to the same place again.
       buffer.rewind();
       segment.append(buffer, zerosBytes);
     }

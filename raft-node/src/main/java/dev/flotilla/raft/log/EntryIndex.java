@@ -4,8 +4,9 @@ import dev.flotilla.raft.core.Entry;
 import java.util.Arrays;
 
 /**
- * Location and payload size of every entry of one group, by index: two arrays, twelve bytes an
- * entry. Dropping a prefix moves the head; its space is reused when the arrays are full.
+ * Maps the index of each of a group's entries to its location in the write-ahead log ({@link
+ * LogPointer}) and its payload size, using twelve bytes per entry in two arrays. Dropping a prefix
+ * moves the head; its space is reused when the arrays are full.
  *
  * <p>Invariants: entries {@code firstIndex .. firstIndex + size - 1} are present; {@code
  * payloadBytes} is the sum of their payload sizes.
@@ -65,7 +66,7 @@ final class EntryIndex {
     }
   }
 
-  /** Drops everything up to the index, which may be at most the last. */
+  /** Drops all entries up to and including the index, which must not exceed the last index. */
   void dropThrough(long index) {
     while (firstIndex <= index) {
       payloadBytes -= lengths[head];

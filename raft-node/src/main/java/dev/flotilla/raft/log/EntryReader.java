@@ -11,8 +11,9 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries from the segments or from the write buffer. Checks each one against its checksum
- * and against the {@link EntryIndex}.
+ * Reads Raft entries from the write-ahead log's segment files, through a read-ahead buffer called
+ * the window, or from its write buffer. Each entry is checked against its checksum and the {@link
+ * EntryIndex}.
  */
 final class EntryReader {
   private static final int WINDOW_BYTES = 64 << 10;
@@ -25,8 +26,10 @@ final class EntryReader {
   private int windowLength;
 
   /**
-   * @param writer its buffer may hold entries that are in no segment yet; null for a log that is
-   *     only read
+   * Creates a reader.
+   *
+   * @param writer the writer, whose buffer may hold entries that are not in a segment yet, or null
+   *     for a read-only log
    */
   EntryReader(NavigableMap<Long, Segment> segments, @Nullable BatchWriter writer) {
     this.segments = segments;

@@ -8,7 +8,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** One group's part of the node's log. Writes are buffered until {@link WriteAheadLog#sync()}. */
+/**
+ * A group's Raft log, stored in the write-ahead log that all groups of a node share. Writes are
+ * buffered until {@link WriteAheadLog#sync()}. A log's base is the position just before its first
+ * entry.
+ */
 public final class GroupLog implements LogReader {
   private final WriteAheadLog log;
   private final GroupState state;
@@ -36,12 +40,15 @@ public final class GroupLog implements LogReader {
     return state.hardState();
   }
 
-  /** Bytes of this group's entries, which compaction could free. */
+  /** Returns the size of this group's entries, which compaction could free. */
   public long sizeBytes() {
     return state.entries().sizeBytes();
   }
 
-  /** Whether the node's log cannot shrink by this many bytes while it keeps the entry. */
+  /**
+   * Returns whether retaining the entry at {@code index} prevents the shared log from shrinking by
+   * {@code bytes}.
+   */
   public boolean isAmongOldest(long index, long bytes) {
     return log.isAmongOldest(LogPointer.sequence(state.entries().location(index)), bytes);
   }
@@ -116,7 +123,9 @@ public final class GroupLog implements LogReader {
     log.markReclaimable();
   }
 
-  /** Empties the log, which then begins after the base: a snapshot replaced it. */
+  /**
+   * Empties the log because a snapshot has replaced it. The log then begins after the given base.
+   */
   public void resetTo(SnapshotMeta base) {
     log.checkUsable(state);
     try {

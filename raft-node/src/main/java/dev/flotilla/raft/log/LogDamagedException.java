@@ -2,7 +2,10 @@ package dev.flotilla.raft.log;
 
 import java.io.IOException;
 
-/** The log is corrupt, not merely torn: acknowledged entries or votes may be lost. */
+/**
+ * Thrown when the write-ahead log is corrupt beyond a torn last write, so that acknowledged entries
+ * or votes may be lost.
+ */
 public final class LogDamagedException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -5,7 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format on disk, all little-endian. Any change needs a new {@link #VERSION}.
+ * The on-disk format of the write-ahead log. All numbers are little-endian. Any change needs a new
+ * {@link #VERSION}.
  *
  * <pre>
  * segment   header (512 bytes), batches, zeros up to the preallocated size
@@ -14,16 +15,22 @@ import org.jspecify.annotations.Nullable;
  * batch     starts at a multiple of 512, zero-padded to the next one
  *           0 magic u32 | 4 crc32c u32 of bytes 8..40+length | 8 segment u64 | 16 batch u64
  *           24 syncedBelow u64 | 32 length u32 | 36 crc32c of the batch before u32 | 40 records,
- *           none in a batch that only proves the sync before it
+ *           none in a batch that only proves that the previous sync completed
  * record    0 crc32c u32 of bytes 4..40+length | 4 length u32 | 8 type u8 | 9 kind u8 | 10 zero u16
- *           12 group u32 | 16 term u64 | 24 index u64 | 32 stamp u64 | 40 payload
- *           a base has in place of the stamp the checksum of the log up to it
+ *           12 group u32 | 16 term u64 | 24 index u64 | 32 timestamp u64 | 40 payload
+ *           a record that sets a group's log start has the log checksum instead of a timestamp
  * </pre>
+ *
+ * <p>The incarnation is the random id of the node's data directory. All batches with a number below
+ * {@code syncedBelow} were durable before the batch was written.
  */
 final class LogFormat {
   static final int VERSION = 3;
 
-  /** The same layout, as folders of format 2 name it. Version 2 is that of format 1. */
+  /**
+   * The version number that data directories of format 2 (release 0.1) use for the same layout.
+   * Version 2 belongs to the older directory format 1.
+   */
   static final int VERSION_IN_FORMAT_2 = 1;
 
   /**
@@ -57,7 +64,10 @@ final class LogFormat {
     return (position + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /** The segment's file name: its sequence in hexadecimal, so that names sort like sequences. */
+  /**
+   * Returns a segment's file name, which is its zero-padded hexadecimal sequence number, so that
+   * names sort in sequence order.
+   */
   static String segmentName(long sequence) {
     return String.format(Locale.ROOT, "%0" + SEQUENCE_DIGITS + "x", sequence) + SEGMENT_SUFFIX;
   }
@@ -72,7 +82,7 @@ final class LogFormat {
     return Long.parseUnsignedLong(name.substring(0, SEQUENCE_DIGITS), 16);
   }
 
-  /** The code of an entry's kind on disk, independent of the enum's order. */
+  /** Returns the code of an entry's kind on disk, independent of the enum's order. */
   static byte codeOf(EntryKind kind) {
     return switch (kind) {
       case COMMAND -> 1;

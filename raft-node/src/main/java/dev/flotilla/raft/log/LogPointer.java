@@ -1,13 +1,16 @@
 package dev.flotilla.raft.log;
 
 /**
- * Location of a record, packed into a long: segment sequence (upper 32 bits) and byte offset (lower
- * 32 bits, unsigned). Locations of one group's entries grow with the index, because replacing an
- * entry replaces everything after it. So the first entry is always in the oldest segment that the
- * group needs.
+ * The location of a record in the write-ahead log, packed into a long: segment sequence (upper 32
+ * bits) and byte offset (lower 32 bits, unsigned). Locations of one group's entries grow with the
+ * index, because replacing an entry replaces everything after it. So the first entry is always in
+ * the oldest segment that the group needs.
  */
 final class LogPointer {
-  /** An entry in a deleted segment. Recovery finds such entries only below a later base. */
+  /**
+   * The location of an entry in a deleted segment. In an intact log, a later record makes every
+   * such entry obsolete.
+   */
   static final long ABSENT = -1;
 
   static final long MAX_OFFSET = (1L << 32) - 1;

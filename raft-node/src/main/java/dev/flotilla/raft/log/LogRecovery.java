@@ -12,13 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the log at start, by the rules of the package description. Changes nothing that could be
- * needed.
+ * Replays the write-ahead log at startup, without changing any data that may still be needed. The
+ * log consists of numbered, checksummed batches of records. An invalid batch is a torn tail unless
+ * a later batch proves that it had been synced; see the package description.
  *
- * <p>The records of the last sync are held back. The caller writes them to a new segment, syncs,
- * and then {@linkplain #dropMovedTail removes the old copy}. The new segment begins with the number
- * of the first batch that it replaces, and the batches from that number on in older segments no
- * longer count. So a crash at any moment leaves the old copy or the new one, complete.
+ * <p>The records of the last sync are held back, because they may exist only in the kernel's cache.
+ * The caller writes them to a new segment, syncs, and then {@linkplain #dropMovedTail removes the
+ * old copy}. The new segment begins with the number of the first batch that it replaces, which
+ * supersedes the batches from that number on in older segments. So a crash at any moment leaves a
+ * complete old or new copy.
  */
 final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -54,7 +56,7 @@ final class LogRecovery {
   void run() throws IOException {
     LogRepair.finishReplacing(disk, directory);
     disk.createDirectories(directory);
-    // A name may be in memory only, if the process died between a rename and its fsync.
+    // A directory entry may not be durable yet if the process died between a rename and its fsync.
     disk.syncDirectory(directory);
     deleteUnfinished();
     try {
@@ -66,22 +68,25 @@ final class LogRecovery {
     }
   }
 
-  /** The state of all groups, without the held records. */
+  /** Returns the state of all groups, without the held records. */
   LogReplay replay() {
     return replay;
   }
 
-  /** Records of the last sync, in order, to be written again and applied. */
+  /** Returns the records of the last sync, in order, to be written again and applied. */
   List<HeldRecord> held() {
     return held;
   }
 
-  /** Number of the batch that rewrites the held records; reuses their first batch's number. */
+  /**
+   * Returns the number of the batch that rewrites the held records, which is the number of their
+   * original first batch.
+   */
   long nextBatch() {
     return heldNumber;
   }
 
-  /** Checksum of the batch before {@link #nextBatch()}. */
+  /** Returns the checksum of the batch before {@link #nextBatch()}. */
   int previousCrc() {
     return heldPreviousCrc;
   }
@@ -91,8 +96,8 @@ final class LogRecovery {
   }
 
   /**
-   * Cuts the last sync and anything torn after it, durably. Called when its records are durable in
-   * the new segment. Nothing may be written to the log before this returns.
+   * Durably truncates the batches of the last sync and any torn data after them. Called when their
+   * records are durable in the new segment. Nothing may be written to the log before this returns.
    *
    * @return the segments that are still needed, oldest first
    */
@@ -187,7 +192,8 @@ final class LogRecovery {
   }
 
   /**
-   * The next segment after {@code at} that begins with a valid batch, or the number of segments.
+   * Returns the index of the next segment after {@code at} that begins with a valid batch, or the
+   * number of segments if there is none.
    */
   private int nextWithBatches(int at) throws IOException {
     int next = at + 1;
@@ -232,7 +238,8 @@ final class LogRecovery {
       heldPosition = batch.position();
       heldPreviousCrc = previousCrc;
     }
-    // Checkpoints only repeat what is known, so they are checked at once and not held back.
+    // A checkpoint (the summary of all groups at a segment's start) only repeats known state, so it
+    // is verified immediately and not held back.
     for (HeldRecord record : records(segment, batch)) {
       if (record.record().isCheckpoint()) {
         replay.apply(record.record(), record.path(), record.location());
@@ -285,8 +292,8 @@ final class LogRecovery {
   }
 
   /**
-   * The oldest segment does not begin with a batch. Only the first write to a new log can leave
-   * that behind.
+   * Handles an oldest segment that does not begin with a batch. Only an interrupted first write to
+   * a new log can cause that, so any other case is damage.
    */
   private void refuseUnlessNew(Segment oldest, int next) throws IOException {
     if (oldest.sequence != 1 || next < scanners.size()) {

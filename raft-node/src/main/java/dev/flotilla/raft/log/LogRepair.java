@@ -21,17 +21,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Salvages the intact part of a damaged log. Changes nothing before {@link #replaceLog}.
+ * Salvages the intact part of a damaged write-ahead log. Changes nothing before {@link
+ * #replaceLog}.
  *
- * <p>A run is a series of batches without a gap that begins with a segment's checkpoint. Damage
- * ends a run; the next one begins with a later segment. The end of a run is a state that the log
- * really had at some time. So for each group:
+ * <p>A run is a series of batches without a gap that begins with a checkpoint (the summary of all
+ * groups at the start of each segment). Damage ends a run; the next one begins with a later
+ * segment. The end of a run is a state that the log really had at some time. So for each group:
  *
  * <ul>
  *   <li>If all its live entries are in a run that reaches the log's end, the group has lost
  *       nothing: everything else is in the checkpoint at the run's beginning.
  *   <li>Otherwise it may have lost something. The newest run that has its entries without a hole is
- *       kept. The replica must take a new incarnation before the log is replaced.
+ *       kept. The replica must take a new incarnation (a new random id, so that its group no longer
+ *       relies on its earlier votes and acknowledgements) before the log is replaced.
  * </ul>
  */
 public final class LogRepair implements AutoCloseable {
@@ -63,7 +65,7 @@ public final class LogRepair implements AutoCloseable {
   /**
    * Reads a log that {@link WriteAheadLog#open} has refused.
    *
-   * @throws ForeignLogException when a part of it belongs to another node or incarnation
+   * @throws ForeignLogException when a part of it belongs to another node or data directory
    */
   public static LogRepair read(Disk disk, String directory, LogIdentity identity)
       throws IOException {
@@ -79,23 +81,31 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
-  /** Groups that have lost nothing. */
+  /** Returns the groups that have lost nothing. */
   public SortedSet<Integer> intactGroups() {
     return Collections.unmodifiableSortedSet(new TreeSet<>(intact.keySet()));
   }
 
-  /** Groups that may have lost records. Groups missing from the log entirely are not listed. */
+  /**
+   * Returns the groups that may have lost records. Groups missing from the log entirely are not
+   * listed.
+   */
   public SortedSet<Integer> damagedGroups() {
     return Collections.unmodifiableSortedSet(new TreeSet<>(damaged.keySet()));
   }
 
-  /** The last term and vote in the log; {@link HardState#INITIAL} when there is none. */
+  /**
+   * Returns the group's last term and vote in the log, or {@link HardState#INITIAL} if there are
+   * none.
+   */
   public HardState hardState(int group) {
     GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null ? HardState.INITIAL : state.hardState();
   }
 
-  /** The last membership in the log; {@link Membership#EMPTY} when there is none. */
+  /**
+   * Returns the group's last membership in the log, or {@link Membership#EMPTY} if there is none.
+   */
   public Membership membership(int group) {
     GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null
@@ -164,7 +174,7 @@ public final class LogRepair implements AutoCloseable {
   static void finishReplacing(Disk disk, String directory) throws IOException {
     String repaired = repaired(directory);
     if (disk.exists(repaired)) {
-      // The name may be in memory only. It must be durable before the old log is deleted.
+      // Make the rename of the repaired log durable before the old log is deleted.
       disk.syncDirectory(DiskFiles.parent(directory));
       disk.deleteRecursively(directory);
       disk.syncDirectory(DiskFiles.parent(directory));
@@ -237,7 +247,7 @@ public final class LogRepair implements AutoCloseable {
         }
         next++;
       }
-      // A segment begins with the number of the first batch it replaces.
+      // The next segment supersedes the batches from its first batch number on.
       long limit = firstOfNext == null ? Long.MAX_VALUE : firstOfNext.number();
       long position = LogFormat.SEGMENT_HEADER_BYTES;
       while (nextBatch < limit) {
@@ -274,7 +284,7 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
-  /** Whether no later batch proves that the missing one had been synced. */
+  /** Returns whether no later batch proves that the missing one had been synced. */
   private boolean isTornTail(int at, long position, long missing) throws IOException {
     for (int i = at; i < scanners.size(); i++) {
       long from = i == at ? position : LogFormat.SEGMENT_HEADER_BYTES;
@@ -285,7 +295,7 @@ public final class LogRepair implements AutoCloseable {
     return true;
   }
 
-  /** Whether the last checkpoint is complete: only then are all groups known. */
+  /** Returns whether the last checkpoint is complete, which is required to know all groups. */
   private static boolean hasCompleteCheckpoint(LogReplay replay) {
     try {
       replay.finishCheckpoint();

@@ -32,6 +32,8 @@ final class LogReplay {
   }
 
   /**
+   * Applies one record to the state.
+   *
    * @throws LogDamagedException when a valid record does not fit the state
    */
   void apply(Record record, String path, long location) throws LogDamagedException {

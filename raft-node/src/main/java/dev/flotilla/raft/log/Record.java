@@ -8,12 +8,16 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record in a buffer.
+ * A view of one write-ahead log record in a buffer. A base is the position just before the first
+ * entry of a group's log.
  *
- * @param type null when the code is unknown
- * @param index an entry's or base's index; the vote of a hard state; the count of a checkpoint
- * @param stamp an entry's; the checksum of a base, see {@link SnapshotMeta#chain}
- * @param bytes the whole record, header included
+ * @param type the record type, or null if its code is unknown
+ * @param kind the code of an entry's kind
+ * @param index the index of an entry or a base, the vote of a hard state, or the number of groups
+ *     in a checkpoint
+ * @param stamp the timestamp of an entry, or the log checksum at a base ({@link
+ *     SnapshotMeta#chain})
+ * @param bytes the whole record, including its header
  */
 record Record(
     @Nullable RecordType type,
@@ -24,7 +28,9 @@ record Record(
     long stamp,
     ByteBuffer bytes) {
 
-  /** The record at an offset of a buffer; null when it is incomplete or fails its checksum. */
+  /**
+   * Returns the record at an offset of a buffer, or null if it is incomplete or fails its checksum.
+   */
   static @Nullable Record parse(ByteBuffer from, int at, int limit) {
     Record record = parseUnchecked(from, at, limit);
     if (record == null) {
@@ -63,7 +69,7 @@ record Record(
         .order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** The base a CREATE, COMPACT or RESET record carries. */
+  /** Returns the base that a CREATE, COMPACT or RESET record carries. */
   SnapshotMeta base() {
     return new SnapshotMeta(index, term, (int) stamp, MembershipCodec.decode(payload()));
   }

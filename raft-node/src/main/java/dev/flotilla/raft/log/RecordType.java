@@ -2,22 +2,25 @@ package dev.flotilla.raft.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** The types of records. The codes are on disk and never change their meaning. */
+/**
+ * The types of records in the write-ahead log. The codes are stored on disk and never change their
+ * meaning. A base is the position just before the first entry of a group's log.
+ */
 enum RecordType {
-  /** One entry of a group; replaces the entry with its index and everything after that. */
+  /** A Raft entry of a group, which replaces any existing entries from its index on. */
   ENTRY(1),
   /** Term and vote of a group; the vote is in the index field. */
   HARD_STATE(2),
-  /** A new group, at a base. */
+  /** Creates a group with an empty log at a given base. */
   CREATE(3),
-  /** A group's log now begins after a base within it. */
+  /** Advances a group's base, dropping the entries up to it. */
   COMPACT(4),
-  /** A group's log was emptied and begins after a base. */
+  /** Empties a group's log and sets a new base. */
   RESET(5),
   REMOVE(6),
   /** First record of a segment; the index field counts the CHECKPOINT_GROUP records that follow. */
   CHECKPOINT(7),
-  /** A group when the segment began: base, hard state, last index. */
+  /** A group's base, hard state and last index at the start of the segment. */
   CHECKPOINT_GROUP(8);
 
   private static final RecordType[] BY_CODE = new RecordType[9];

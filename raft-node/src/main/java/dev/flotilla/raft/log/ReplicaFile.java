@@ -14,14 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link ReplicaRecord} on disk, in two copies: {@code replica-a} and {@code replica-b} in the
- * group's folder. Each is one sector, overwritten in place and fsynced, first a, then b. So a power
- * failure damages at most one of them. No message reveals a record before both copies hold it, so
- * any valid copy contains every promise that the replica made.
+ * Stores a replica's identity, term and vote (a {@link ReplicaRecord}) in two copies: {@code
+ * replica-a} and {@code replica-b} in the group's directory. Each copy is one sector, overwritten
+ * in place and fsynced, first a, then b. So a power failure damages at most one of them. No message
+ * that depends on a record is sent before both copies hold the record, so any valid copy contains
+ * every promise that the replica made.
  *
- * <p>Written when term, vote or identity change, which is rare, and always before the log's own
- * record of the same hard state. So the log's term and vote are never newer (H13), and no message
- * reveals them before both are on disk (H10, H11).
+ * <p>The record is written when term, vote or identity change, which is rare, and always before the
+ * log's own record of the same hard state. So the log's term and vote are never newer (hazard H13
+ * in docs/internals/hazards.md), and no message reveals them before both are on disk (hazards H10,
+ * H11).
  *
  * <pre>
  * 0 magic u32 | 4 crc32c u32 of bytes 8..72 | 8 version u32 | 12 node u32 | 16 node incarnation u64
@@ -29,7 +31,9 @@ import org.slf4j.LoggerFactory;
  * 56 vote u32 | zeros up to 512, all little-endian
  * </pre>
  *
- * Not thread-safe.
+ * <p>An incarnation is a replica's random id, which changes when the replica loses its data. The
+ * replica is then rejoining until its group has registered the new id. The node incarnation is the
+ * random id of the node's data directory. This class is not thread-safe.
  */
 public final class ReplicaFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaFile.class);
@@ -59,15 +63,15 @@ public final class ReplicaFile implements AutoCloseable {
   }
 
   /**
-   * Opens the group's record; empty when there is none. A damaged, missing or older copy is
+   * Opens the group's record, or empty if there is none. A damaged, missing or older copy is
    * rewritten from the other one.
    *
-   * @param folder the group's folder on the disk
+   * @param folder the group's directory on the disk
    * @throws ReplicaDamagedException when there was a record once and no copy of it is valid
    */
   public static Optional<ReplicaFile> open(Disk disk, String folder, LogIdentity owner, int group)
       throws IOException {
-    // A name may be in memory only, if the process died between a rename and its fsync.
+    // A directory entry may not be durable yet if the process died between a rename and its fsync.
     disk.createDirectories(folder);
     disk.syncDirectory(folder);
     Copy newest = null;
@@ -136,8 +140,8 @@ public final class ReplicaFile implements AutoCloseable {
       }
       // A power failure may destroy the copy being written, so the other one must be valid and on
       // disk. The newest copy may be the only valid one: it is synced first and written last. It is
-      // written even if both agree, because what was read may be in the kernel's cache only (H32).
-      // Writing in place needs no free space.
+      // written even if both agree, because what was read may be in the kernel's cache only (hazard
+      // H32). Writing in place needs no free space.
       files[newestAt].sync();
       opened.write(
           repair ? newest.sequence + 1 : newest.sequence,
@@ -195,7 +199,7 @@ public final class ReplicaFile implements AutoCloseable {
     write(sequence + 1, new ReplicaRecord(incarnation, true, hardState));
   }
 
-  /** The group has registered this incarnation. */
+  /** Clears the rejoining flag, once the group has registered this incarnation. */
   public void clearRejoining() throws IOException {
     if (record.rejoining()) {
       write(sequence + 1, new ReplicaRecord(record.incarnation(), false, record.hardState()));
@@ -217,7 +221,10 @@ public final class ReplicaFile implements AutoCloseable {
     record = next;
   }
 
-  /** A copy gets its name only when it is complete, so every file with that name was valid once. */
+  /**
+   * Creates a copy under a temporary name and renames it, so that every file with the final name
+   * was valid once.
+   */
   private void stage(Disk disk, String path) throws IOException {
     DiskFiles.writeAtomically(disk, path, encode(sequence, record));
   }
@@ -238,7 +245,10 @@ public final class ReplicaFile implements AutoCloseable {
     return bytes;
   }
 
-  /** Why these bytes are not this replica's record; empty when they are. */
+  /**
+   * Returns the reason why these bytes are not this replica's record, or an empty string if they
+   * are.
+   */
   private static String validationError(ByteBuffer bytes, LogIdentity owner, int group) {
     if (bytes.remaining() < BYTES) {
       return "is cut short";

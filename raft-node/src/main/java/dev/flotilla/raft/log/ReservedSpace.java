@@ -11,9 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of zeros beside the log, deleted when the disk is full. Clients' commands are refused long
- * before that. What must still be written then (terms, votes, a leader's first entry, memberships)
- * is small and fits into the released space. The file is created again when there is room.
+ * A ballast file: a file of zeros next to the write-ahead log, which is deleted to free space when
+ * the disk is full. Clients' commands are refused long before that. What must still be written then
+ * (terms, votes, a leader's first entry, memberships) is small and fits into the released space.
+ * The file is created again when enough space is free.
  */
 final class ReservedSpace {
   private static final Logger LOG = LoggerFactory.getLogger(ReservedSpace.class);
@@ -28,7 +29,10 @@ final class ReservedSpace {
   private final long bytes;
   private final BackgroundWork background;
 
-  /** Whether there is nothing to do: the file exists, is being created, or is not wanted. */
+  /**
+   * Whether no creation is needed, because the file exists, is being created, or was never
+   * requested.
+   */
   private final AtomicBoolean settled = new AtomicBoolean(true);
 
   /** How often the space was released, which may happen while the file is being created. */
@@ -46,7 +50,9 @@ final class ReservedSpace {
     reserve();
   }
 
-  /** Creates the file in the background, if it is wanted and missing and there is room. */
+  /**
+   * Creates the file in the background if it was requested, is missing, and enough space is free.
+   */
   void reserve() {
     if (settled.compareAndSet(false, true)) {
       background.submit(() -> {
@@ -86,7 +92,9 @@ final class ReservedSpace {
     return true;
   }
 
-  /** Releases the space; false if the failure was not a full disk or nothing was reserved. */
+  /**
+   * Releases the space. Returns false if the failure was not a full disk or nothing was reserved.
+   */
   boolean release(IOException full) throws IOException {
     if (!DiskFullException.isCauseOf(full) || !disk.exists(path)) {
       return false;

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * One file of the log. The next batch is written at {@code end}; the file reaches to {@code
- * allocated}.
+ * A file of the write-ahead log. The next batch of records is written at offset {@code end}, and
+ * the file is preallocated with zeros up to {@code allocated}.
  */
 final class Segment {
   final long sequence;
@@ -65,7 +65,7 @@ final class Segment {
     end = after;
   }
 
-  /** How to fill the space for the next batches, if they are like those of this segment. */
+  /** Returns the zero-fill strategy that suits the average batch size of this segment. */
   Zeros zerosAhead() {
     return Zeros.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));
   }

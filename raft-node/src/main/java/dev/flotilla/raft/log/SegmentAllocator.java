@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates segments before they are needed, and deletes obsolete ones, in the background. Creates at
- * most one segment at a time.
+ * Preallocates the write-ahead log's segment files before they are needed, and deletes obsolete
+ * ones, in the background. Creates at most one segment at a time.
  */
 final class SegmentAllocator {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentAllocator.class);
@@ -38,7 +38,7 @@ final class SegmentAllocator {
     this.background = background;
   }
 
-  /** Creates a segment at once, with zeros up to {@code allocated} bytes and a durable name. */
+  /** Creates a segment synchronously and durably, zero-filled up to {@code allocated} bytes. */
   Segment create(long sequence, long allocated) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     return publish(path, stage(path, sequence, allocated, Zeros.PAGES), sequence, allocated);
@@ -60,7 +60,7 @@ final class SegmentAllocator {
       } catch (RuntimeException e) {
         promise.completeExceptionally(e);
       } catch (Error e) {
-        // Otherwise the thread that waits for the segment would wait for ever.
+        // Otherwise the thread that waits for the segment would wait forever.
         promise.completeExceptionally(e);
         throw e;
       }
@@ -68,7 +68,7 @@ final class SegmentAllocator {
   }
 
   /**
-   * The prepared segment, if there is one.
+   * Returns the prepared segment, if there is one.
    *
    * @param wait whether to wait for a segment that is being created
    * @throws IOException when the disk failed in the background
@@ -91,7 +91,8 @@ final class SegmentAllocator {
   }
 
   /**
-   * Reports a background failure at once (H32): the next segment may not be needed for a long time.
+   * Throws a background failure promptly (hazard H32 in docs/internals/hazards.md), because the
+   * next segment may not be needed for a long time.
    *
    * @throws IOException when the disk failed in the background
    */
@@ -129,8 +130,8 @@ final class SegmentAllocator {
   /**
    * Closes a segment after a failed start.
    *
-   * @param unwritten no batch was written to it, so it can be deleted; otherwise it may hold the
-   *     only copy
+   * @param unwritten whether no batch was written to the segment, so that it can be deleted;
+   *     otherwise it may hold the only copy of some records
    */
   void abandon(Segment segment, boolean unwritten, Exception cause) {
     try {
@@ -155,7 +156,10 @@ final class SegmentAllocator {
     }
   }
 
-  /** A failure to write the new segment is harmless: the log continues in the current one. */
+  /**
+   * Creates a segment, or returns empty if writing it fails. That failure is harmless, because the
+   * log continues in the current segment.
+   */
   private Optional<Segment> prepared(long sequence, long allocated, Zeros zeros)
       throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);

@@ -7,7 +7,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** The first sector of a segment: its owner and its sequence. */
+/**
+ * Encodes and checks the first sector of a write-ahead log segment. The header holds the segment's
+ * sequence number and its owner: the node id and the incarnation (the random id of the node's data
+ * directory).
+ */
 final class SegmentHeader {
   private SegmentHeader() {}
 

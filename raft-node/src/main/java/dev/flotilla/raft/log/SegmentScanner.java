@@ -6,7 +6,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/** Finds batches in a segment, during recovery and repair. */
+/**
+ * Finds batches (numbered, checksummed groups of records) in a write-ahead log segment, during
+ * recovery and repair. The file is read through a buffer called the window.
+ */
 final class SegmentScanner {
   private static final int WINDOW_BYTES = 1 << 20;
 
@@ -66,7 +69,7 @@ final class SegmentScanner {
     return null;
   }
 
-  /** Whether anything was ever written at the position. */
+  /** Returns whether anything was ever written at the position. */
   boolean isWrittenAt(long position) throws IOException {
     int header = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES);
     for (int at = header; header >= 0 && at < header + LogFormat.BATCH_HEADER_BYTES; at++) {
@@ -112,7 +115,8 @@ final class SegmentScanner {
   }
 
   /**
-   * Offset of the position in the window, with at least {@code bytes} after it; -1 past the end.
+   * Loads {@code bytes} bytes at the file position into the window if necessary, and returns their
+   * offset in the window, or -1 if they extend past the end of the file.
    */
   private int offsetInWindow(long position, int bytes) throws IOException {
     if (position < windowPosition || position + bytes > windowPosition + windowLength) {

@@ -1,8 +1,10 @@
 package dev.flotilla.raft.log;
 
 /**
- * @param segmentBytes the log continues in a new segment when this size is reached
- * @param maxBufferBytes buffered records are written to the file at this size, even before the
+ * The size settings of the write-ahead log.
+ *
+ * @param segmentBytes the size at which the log continues in a new segment file
+ * @param maxBufferBytes the size at which buffered records are written to the file even before the
  *     sync; a larger record is written in one piece
  */
 public record WalOptions(long segmentBytes, int maxBufferBytes) {

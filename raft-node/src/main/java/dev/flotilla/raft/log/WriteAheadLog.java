@@ -15,7 +15,12 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** See the package description. Single-threaded, except for the counters. */
+/**
+ * The segmented write-ahead log that all Raft groups of a node share, so that one fsync covers them
+ * all. Records are written in checksummed batches, and each segment begins with a checkpoint that
+ * summarizes all groups. The first I/O failure poisons the log, so that later calls throw. The
+ * package description explains recovery. This class is not thread-safe, except for its counters.
+ */
 public final class WriteAheadLog implements AutoCloseable {
   /** Initial size of the first segment. Small, so that startup does not wait for zero-filling. */
   private static final long FIRST_ALLOCATION_BYTES = 256 << 10;
@@ -46,7 +51,10 @@ public final class WriteAheadLog implements AutoCloseable {
   /** The active segment's size at which the next one is prepared. */
   private long prepareAt;
 
-  /** Set by the first failure and never cleared (H32). */
+  /**
+   * The first failure, which is never cleared, because a failed fsync cannot be retried safely
+   * (hazard H32 in docs/internals/hazards.md).
+   */
   private @Nullable IOException failure;
 
   private WriteAheadLog(
@@ -75,12 +83,12 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Opens the log in {@code directory}, creating it when the folder holds none, and recovers: a
-   * torn tail is cut, damage before it is refused. Every start begins a new segment.
+   * Opens the log in {@code directory}, creating it when the directory holds none, and recovers: a
+   * torn tail is truncated, and damage before it is an error. Every start begins a new segment.
    *
    * @param background creates and deletes segments; must outlive the log
-   * @throws LogDamagedException when damaged records may have been acknowledged (H34)
-   * @throws ForeignLogException when the log belongs to another node or incarnation (H50)
+   * @throws LogDamagedException when damaged records may have been acknowledged (hazard H34)
+   * @throws ForeignLogException when the log belongs to another node or data directory (hazard H50)
    */
   public static WriteAheadLog open(
       Disk disk,
@@ -125,7 +133,9 @@ public final class WriteAheadLog implements AutoCloseable {
     }
   }
 
-  /** Whether the folder holds a log. A node that once had one and finds none has lost it. */
+  /**
+   * Returns whether the directory holds a log. A node that once had one and finds none has lost it.
+   */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)
         || disk.list(directory).stream().anyMatch(LogFormat::isSegmentName);
@@ -148,8 +158,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Creates a group's log at the base (its bootstrap membership, or a snapshot). Durable after
-   * {@link #sync()}.
+   * Creates a group's log, which begins after {@code base}: index 0 with the bootstrap membership,
+   * or a snapshot's position. Durable after {@link #sync()}.
    */
   public GroupLog create(int group, SnapshotMeta base) {
     checkUsable();
@@ -189,7 +199,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
   /**
    * Writes and fsyncs everything buffered, if anything. After the first failure this and every
-   * later call throws (H32), and the process must end.
+   * later call throws (hazard H32), and the process must end.
    */
   public void sync() throws IOException {
     if (failure != null) {
@@ -224,16 +234,17 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Whether no later batch proves the last sync: damage to its batches would look like a torn
-   * write. {@link #seal()} or the next sync provides the proof.
+   * Returns whether no batch has been written since the last sync. Recovery then has no proof that
+   * the sync completed, and would mistake damage to its batches for a torn write. {@link #seal()}
+   * or the next sync provides the proof.
    */
   public boolean isUnsealed() {
     return failure == null && !writer.isDirty() && !writer.isSealed();
   }
 
   /**
-   * Writes the proof that the last sync happened (H34), without syncing it. Only an idle log needs
-   * this: under steady writes, each sync proves the one before.
+   * Writes a batch that proves that the last sync completed (hazard H34), without syncing it. Only
+   * an idle log needs this: under steady writes, each sync proves the one before.
    */
   public void seal() throws IOException {
     if (!isUnsealed()) {
@@ -252,7 +263,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
   }
 
-  /** Bytes written to all segments on disk, without unused preallocated space. */
+  /** Returns the bytes written to all segments on disk, without unused preallocated space. */
   public long sizeBytes() {
     long bytes = 0;
     for (Segment segment : segments.values()) {
@@ -261,13 +272,19 @@ public final class WriteAheadLog implements AutoCloseable {
     return bytes;
   }
 
-  /** The active segment never is: no compaction frees it. */
+  /**
+   * Returns whether this segment must be deleted for the log to shrink by {@code bytes}. Always
+   * false for the active segment, which no compaction can free.
+   */
   boolean isAmongOldest(long sequence, long bytes) {
     return sequence != writer.segment().sequence
         && segments.headMap(sequence).values().stream().mapToLong(Segment::end).sum() < bytes;
   }
 
-  /** The group whose old entries keep the oldest segment alive: compact it to free space (H53). */
+  /**
+   * Returns the group whose entries prevent the oldest segment from being deleted. Compacting that
+   * group's log frees space (hazard H53).
+   */
   public Optional<Integer> groupHoldingOldestSegment() {
     GroupState holder = null;
     for (GroupState state : states.values()) {
@@ -288,7 +305,7 @@ public final class WriteAheadLog implements AutoCloseable {
     return syncs.get();
   }
 
-  /** Bytes written since start, padding included. Callable from any thread. */
+  /** Returns the bytes written since start, padding included. Callable from any thread. */
   public long writtenBytes() {
     return writtenBytes.get();
   }
@@ -307,7 +324,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
   /**
    * Deletes segments that no group needs. Called when everything in memory and the active segment's
-   * checkpoint are on disk: so no crash can bring back a state that needs them.
+   * checkpoint are on disk, so that no crash can bring back a state that needs them.
    */
   private void reclaim() {
     if (!reclaimable) {
@@ -350,7 +367,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
   }
 
-  /** Entries became obsolete: the next sync looks for unused segments. */
+  /** Makes the next sync look for unused segments, because entries have become obsolete. */
   void markReclaimable() {
     reclaimable = true;
   }

@@ -5,17 +5,19 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Writes real zeros. If a file were only set to a size, each first write would allocate blocks and
- * need a journal commit.
+ * Strategies for preallocating file space by writing zeros. If a file were only extended to its
+ * size, the first write to each block would allocate it and need a commit of the file system's
+ * journal.
  */
 enum Zeros {
   /**
-   * For space that small syncs will overwrite. Linux may cache a file in pieces as large as the
-   * writes that made them. Each sync then goes through a whole piece, and counts it as written.
+   * Page-sized writes, for space that small syncs will overwrite. Linux may cache a file in units
+   * as large as the writes that created them. Each sync then processes a whole unit, and accounts
+   * it as written.
    */
   PAGES(4 << 10),
 
-  /** Cheaper to write, and to overwrite in large batches. */
+  /** Large writes, which are cheaper to perform and to overwrite in large batches. */
   CHUNKS(64 << 10);
 
   private static final ByteBuffer SOURCE =

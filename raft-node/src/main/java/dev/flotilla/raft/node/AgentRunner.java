@@ -6,8 +6,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * A thread that calls a pass repeatedly. In between it parks for the time the pass returned, or
- * until work arrives. It is never interrupted: that would close the file it is writing (H38).
+ * A thread that repeatedly calls a pass (one iteration of a component's work). Between calls, the
+ * thread parks for the time that the pass returned, or until work arrives. The thread is never
+ * interrupted, because that would close the file channel that it is writing to (hazard H38 in
+ * docs/internals/hazards.md).
  */
 public final class AgentRunner {
   private final LongSupplier pass;
@@ -18,6 +20,8 @@ public final class AgentRunner {
   private volatile boolean stopping;
 
   /**
+   * Creates the thread without starting it.
+   *
    * @param pass returns the nanoseconds until the next call is due
    * @param onFailure called when a pass throws; the thread ends
    */
@@ -72,7 +76,8 @@ public final class AgentRunner {
   }
 
   /**
-   * Waits for the thread's end; false after a timeout. Returns true at once on the thread itself.
+   * Waits for the thread to end, and returns false on timeout. Returns true immediately when called
+   * on the thread itself.
    */
   public boolean join(long millis) {
     if (Thread.currentThread() == thread) {

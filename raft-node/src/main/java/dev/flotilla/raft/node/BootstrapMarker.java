@@ -5,15 +5,16 @@ import dev.flotilla.raft.env.DiskFiles;
 import java.io.IOException;
 
 /**
- * The marker file {@value #NAME} in a node's folder. It exists from the bootstrap request until the
- * first replicas are created. It is lost with the disk, so it cannot bootstrap a group twice.
+ * The marker file {@value #NAME} in a node's data directory, which lets the bootstrap of a new
+ * cluster survive a crash. The file exists from the bootstrap request until the first replicas are
+ * created. A node that loses its disk also loses the marker, so it cannot bootstrap a group twice.
  */
 public final class BootstrapMarker {
   private static final String NAME = "BOOTSTRAP";
 
   private BootstrapMarker() {}
 
-  /** Durable on return. */
+  /** Creates the marker durably. */
   static void set(Disk disk) throws IOException {
     DiskFiles.createMarker(disk, NAME);
   }
@@ -22,7 +23,7 @@ public final class BootstrapMarker {
     return disk.exists(NAME);
   }
 
-  /** Durable on return. */
+  /** Deletes the marker durably. */
   public static void clear(Disk disk) throws IOException {
     disk.delete(NAME);
     disk.syncDirectory("");

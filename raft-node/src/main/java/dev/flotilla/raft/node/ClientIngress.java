@@ -19,9 +19,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
- * Accepts client requests on the transport's threads. Without involving the loop, it refuses
- * requests that are malformed, too large, for a group not hosted here, or beyond the {@link
- * InflightLimit}.
+ * Accepts client requests on the transport's threads and queues them for the node's event loop.
+ * Requests that are malformed, too large, for a group not hosted here, or beyond the {@link
+ * InflightLimit} are refused without involving the event loop. A roll call (a client's own
+ * ReadIndex-style quorum check) also bypasses the event loop.
  */
 final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -32,13 +33,14 @@ final class ClientIngress {
   static final long MAX_TIMEOUT_MILLIS = 600_000;
 
   /**
-   * The control plane sends whole records, which are larger than the commands that made them. The
-   * lock of a transaction may have 4.5 MiB and 16,384 keys, whatever the limit of a value is.
+   * The amount by which an internal request may exceed the size limit. The control plane sends
+   * whole stored records, which are larger than the commands that created them. A transaction's
+   * lock record may have 4.5 MiB and 16,384 keys, regardless of the value size limit.
    */
   private static final int OWN_EXTRA_BYTES = 6 << 20;
 
   /**
-   * What a hosted group accepts.
+   * The request limits and the roll call handler of a hosted group.
    *
    * @param acceptsLarge see {@link dev.flotilla.raft.fsm.StateMachine#acceptsLarge}
    */
@@ -61,7 +63,9 @@ final class ClientIngress {
   private final NodeMetrics metrics;
 
   /**
-   * @param groups the open replicas by id, which the loop keeps up to date
+   * Creates the ingress.
+   *
+   * @param groups the open replicas by group id, which the event loop keeps up to date
    */
   ClientIngress(
       NodeOptions.Limits limits,
@@ -81,7 +85,10 @@ final class ClientIngress {
   }
 
   /**
-   * @param own whether commands are proposed as the node's own
+   * Queues or refuses each request of a batch.
+   *
+   * @param own whether the requests come from the control plane instead of a client, and may be
+   *     privileged
    */
   void submit(ClientChannel channel, RequestBatch batch, boolean own) {
     long nowNanos = clock.nanoTime();

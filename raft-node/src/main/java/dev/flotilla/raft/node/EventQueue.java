@@ -9,13 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The loop's input, in three queues: the node's own events, messages from peers, client requests.
- * Each pass takes all of the first and a bounded part of the others, so that no flood delays a
- * heartbeat by more than one pass (H26).
+ * The input of the node's event loop, of three kinds: internal events, messages from peers, and
+ * client requests. Each pass (loop iteration) takes all internal events and a bounded part of the
+ * others, so that no flood delays a heartbeat by more than one pass (hazard H26 in
+ * docs/internals/hazards.md).
  *
  * <p>Messages from peers beyond the limit are dropped, as if lost. Client requests are limited
- * before they get here, by {@link ClientIngress}. The node's own events need no limit: each
- * completes work that the loop started.
+ * before they get here, by {@link ClientIngress}. Internal events need no limit: each completes
+ * work that the loop started.
  */
 public final class EventQueue implements ApplyEvent.Listener {
   static final long PASS_PEER_BYTES = 8L << 20;
@@ -30,12 +31,14 @@ public final class EventQueue implements ApplyEvent.Listener {
   record PeerBatch(int from, PeerReport report, List<Addressed> messages, long bytes) {}
 
   /**
-   * @param incarnation of the sending replica; 0 when unknown
-   * @param groupMillis the sending replica's group time; 0 when unknown
+   * A Raft message for one group.
+   *
+   * @param incarnation the sending replica's random id, or 0 if unknown
+   * @param groupMillis the group's replicated wall-clock time at the sender, or 0 if unknown
    */
   record Addressed(int group, Message message, long incarnation, long groupMillis) {}
 
-  /** The input of one pass. Reused. */
+  /** A reusable holder for the input of one pass. */
   static final class Delivery {
     final ArrayList<ApplyEvent> applies = new ArrayList<>();
     final ArrayDeque<LoopEvent> events = new ArrayDeque<>();
@@ -80,7 +83,7 @@ public final class EventQueue implements ApplyEvent.Listener {
     return true;
   }
 
-  /** Whether a batch of this size fits. Called before the batch is decoded. */
+  /** Returns whether a batch of this size fits. Called before the batch is decoded. */
   synchronized boolean hasRoomForPeer(long bytes) {
     return !closed && (peerBytes == 0 || peerBytes + bytes <= maxPeerBytes);
   }
@@ -103,6 +106,7 @@ public final class EventQueue implements ApplyEvent.Listener {
     wakeUp.run();
   }
 
+  /** Queues an event without waking the event loop. */
   @Override
   public synchronized void onQuietEvent(ApplyEvent event) {
     applies.add(event);
@@ -115,7 +119,7 @@ public final class EventQueue implements ApplyEvent.Listener {
     wakeUp.run();
   }
 
-  /** Returns false when too many operators' requests wait, or the node has stopped. */
+  /** Queues an admin request. Returns false if too many are waiting or the node has stopped. */
   boolean ask(LoopEvent request) {
     synchronized (this) {
       if (closed || adminRequests >= MAX_ADMIN_REQUESTS) {

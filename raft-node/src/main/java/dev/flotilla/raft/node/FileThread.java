@@ -5,11 +5,14 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The thread on which the log creates and deletes its files, one task at a time. */
+/** The thread on which the write-ahead log creates and deletes its files, one task at a time. */
 public final class FileThread implements BackgroundWork, AutoCloseable {
   private static final long JOIN_MILLIS = 5_000;
 
-  /** Short: the log prepares one segment ahead and deletes old ones. */
+  /**
+   * The pending tasks. The queue stays short, because the log only prepares one segment ahead and
+   * deletes old ones.
+   */
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
   private final AgentRunner thread;

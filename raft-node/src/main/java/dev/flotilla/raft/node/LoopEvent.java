@@ -13,21 +13,23 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admin requests, leader lookups and peer disconnects. Raft messages and client requests arrive
- * separately.
+ * A control event for the node's event loop, such as an admin request, a leader lookup or a peer
+ * disconnect. Raft messages and client requests are queued separately.
  */
 sealed interface LoopEvent {
 
   record PeerDisconnected(int node) implements LoopEvent {}
 
   /**
+   * Requests the node's status.
+   *
    * @param groups the replicas to include; null for all
    */
   record StatusRequested(
       @Nullable Set<Integer> groups, boolean stateHash, CompletableFuture<NodeStatus> answer)
       implements LoopEvent {}
 
-  /** Completed with the group's leader as soon as it is known. */
+  /** Requests the group's leader. The future completes as soon as a leader is known. */
   record LeaderRequested(int group, CompletableFuture<Integer> answer) implements LoopEvent {}
 
   record TransferRequested(
@@ -40,16 +42,25 @@ sealed interface LoopEvent {
   record OpenRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**
-   * @param incarnation of the replica to delete; 0 for whichever the node has
+   * Requests the deletion of a replica.
+   *
+   * @param incarnation the random id of the replica to delete, or 0 for whichever replica the node
+   *     has
    */
   record DeleteRequested(int group, long incarnation, CompletableFuture<Boolean> done)
       implements LoopEvent {}
 
+  /**
+   * Requests that a replica be bootstrapped from a seed: an initial state that was uploaded to the
+   * node, as in a restore.
+   */
   record FoundRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
 
   record BootstrapRequested(CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**
+   * Requests a copy of a replica's data, for disaster recovery.
+   *
    * @param stopIfEqualTo an earlier copy. If the replica still equals it, the new copy is kept and
    *     the replica deleted
    */
@@ -60,14 +71,20 @@ sealed interface LoopEvent {
       CompletableFuture<ReplicaCopy> done)
       implements LoopEvent {}
 
-  /** Another thread has done its step of opening or deleting a replica. */
+  /** Resumes opening, copying or deleting a replica after another thread has finished its step. */
   record StepDone(Runnable next) implements LoopEvent {}
 
-  /** A step of {@link NodeBackup}. Exactly one of the two completes its answer. */
+  /**
+   * Runs a step of {@link NodeBackup}. Exactly one of the two callbacks is called, and completes
+   * the caller's future.
+   */
   record BackupRequested(Runnable run, Runnable refuse) implements LoopEvent {}
 
   record AddressesChanged(Map<Integer, String> registered) implements LoopEvent {}
 
-  /** Transfer leaderships, finish pending requests, flush; stop waiting at the deadline. */
+  /**
+   * Requests a graceful shutdown, which transfers leaderships, finishes pending requests and
+   * flushes the state machines, but stops waiting at the deadline.
+   */
   record DrainRequested(long deadlineNanos, CompletableFuture<Void> done) implements LoopEvent {}
 }

@@ -34,14 +34,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Passes the calls of a backup to the loop and the applier. */
+/**
+ * Serves backup requests by passing them to the node's event loop, or to the applier thread that
+ * runs the state machines.
+ *
+ * <p>A backup agent (a process that takes backups) reads checkpoints and log entries, and stores
+ * them in a target (a backup storage location). To take a cut (one consistent log position per
+ * group), {@link #hold} delays new writes and returns the log ends, and {@link #release} confirms
+ * them and resumes writing.
+ */
 final class NodeBackup implements BackupHandler {
   private record Applied(long index, long stateHash) {}
 
   private final ReplicaContext context;
   private final EventQueue queue;
 
-  /** The loop's thread only. */
+  /** Confined to the node's event loop thread. */
   private final SortedMap<Integer, Replica> replicas;
 
   NodeBackup(ReplicaContext context, EventQueue queue, SortedMap<Integer, Replica> replicas) {
@@ -171,7 +179,10 @@ final class NodeBackup implements BackupHandler {
                     replica.cuts.groupMillis(), replica.leads(), replica.cuts.timeAheadMillis())));
   }
 
-  /** Goes through the loop, which knows whether the applier has the group. */
+  /**
+   * Runs a read-only function on a group's state machine. The request goes through the event loop,
+   * which knows whether the group is open.
+   */
   private <T> CompletableFuture<T> inspect(int group, Function<StateMachine, T> action) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     return onLoop(

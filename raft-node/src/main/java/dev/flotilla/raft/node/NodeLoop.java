@@ -26,23 +26,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the Raft cores of all groups on a node. The result depends only on the order of events and
- * the clock.
+ * The event loop that drives the Raft replicas of all groups on a node. Its behavior depends only
+ * on the order of events and on the clock.
  *
- * <p>One pass: take events from the queue; step each affected core; send messages that need not
- * wait for the disk; write the entries and hard states of all groups with one fsync; notify the
- * cores and send the remaining messages; submit committed entries to the applier. The fsync is on
- * this thread on purpose: while the disk hangs, no heartbeat is sent (H25).
+ * <p>Each pass (loop iteration) takes events from the queue; steps each affected Raft core; sends
+ * the messages that need not wait for the disk; writes the entries and hard states of all groups
+ * with one fsync; notifies the cores and sends the remaining messages; and submits committed
+ * entries to the applier, which runs the state machines. The fsync blocks this thread on purpose:
+ * while the disk hangs, no heartbeat is sent, so the node loses its leaderships (hazard H25 in
+ * docs/internals/hazards.md).
  */
 public final class NodeLoop {
   private static final Logger log = LoggerFactory.getLogger(NodeLoop.class);
 
-  /** A durable write can cause another one, such as the entry that leaves a joint membership. */
+  /**
+   * The maximum number of fsyncs in one pass. A durable write can cause another one, such as the
+   * entry that leaves a joint membership.
+   */
   private static final int MAX_SYNCS_PER_PASS = 4;
 
   private static final long WAL_LIMIT_EVERY_NANOS = 1_000_000_000L;
 
-  /** A node is quiet if it has written less than a segment / QUIET_DIVISOR in this time. */
+  /**
+   * The period in which a node must write less than the segment size divided by {@link
+   * #QUIET_DIVISOR} to count as quiet. A quiet node compacts its log more aggressively.
+   */
   private static final long QUIET_NANOS = 30_000_000_000L;
 
   private static final int QUIET_DIVISOR = 16;
@@ -74,12 +82,13 @@ public final class NodeLoop {
   private long writtenAtQuietCheck;
   private boolean quiet;
 
-  /** When to seal the log, unless it is written to before. */
+  /** The time at which {@link #sealIfIdle} seals the log, unless there is another write first. */
   private long sealNanos;
 
   private long keepAliveNanos;
   private boolean stopped;
 
+  /** Creates the loop; {@code incarnation} is the random id of the node's data directory. */
   NodeLoop(
       ReplicaContext context,
       EventQueue queue,
@@ -104,7 +113,8 @@ public final class NodeLoop {
   }
 
   /**
-   * A view of a replica, for the thread that calls the passes; null when the group is not hosted.
+   * Returns a view of a replica, or null if the group is not hosted. Only the event loop's thread
+   * may use the view.
    */
   public @Nullable ReplicaView view(int group) {
     Replica replica = replicas.get(group);
@@ -112,8 +122,8 @@ public final class NodeLoop {
   }
 
   /**
-   * Whether a later record proves each record durable, so that damage cannot be mistaken for a torn
-   * write.
+   * Returns whether the log is synced and ends with a batch that proves it, so that damage cannot
+   * be mistaken for a torn write.
    */
   public boolean isLogSealed() {
     return !wal.isDirty() && !wal.isUnsealed();
@@ -173,10 +183,13 @@ public final class NodeLoop {
     return nanosToNextPass();
   }
 
-  /** Removes each event once it is handled: after a failure, {@link #abandon} refuses the rest. */
+  /**
+   * Handles the control events. Each is removed only once it is handled, so that {@link #abandon}
+   * can refuse the rest after a failure.
+   */
   private void handleEvents() {
     while (!delivery.events.isEmpty()) {
-      // Such events are rare, and may change any replica without an input.
+      // These events are rare and may affect any replica, so this pass visits all replicas.
       active.addAll();
       handle(delivery.events.getFirst());
       delivery.events.removeFirst();
@@ -186,7 +199,7 @@ public final class NodeLoop {
   private void handle(ApplyEvent event) {
     switch (event) {
       case ApplyEvent.OfReplica ofReplica -> {
-        // A closed replica has no use for the results of its last work.
+        // Ignore late results for a replica that has been closed.
         if (replicas.containsKey(ofReplica.group())) {
           replica(ofReplica.group()).handle(ofReplica);
         }
@@ -259,7 +272,10 @@ public final class NodeLoop {
     }
   }
 
-  /** All requests of one pass for a group share an entry and a read round. */
+  /**
+   * Dispatches the client requests. A group's requests of one pass share one log entry and one
+   * ReadIndex round.
+   */
   private void takeCalls() {
     for (ClientCall call : delivery.calls) {
       Replica replica = replicas.get(call.group());
@@ -334,7 +350,8 @@ public final class NodeLoop {
   }
 
   /**
-   * Adds a record that proves the last sync of an idle log, so that damage to it is detected (H34).
+   * Appends a batch to an idle log to prove that its last sync completed, so that damage to the
+   * synced data is not mistaken for a torn write (hazard H34).
    */
   private void sealIfIdle() {
     if (wal.isUnsealed() && context.nowNanos - sealNanos >= 0) {
@@ -346,7 +363,7 @@ public final class NodeLoop {
     }
   }
 
-  /** Limits the size of the node's log, whatever the limits of each group (H53). */
+  /** Limits the size of the node's log, whatever the limits of each group (hazard H53). */
   private void enforceWalLimit() {
     if (context.nowNanos - walLimitNanos < 0) {
       return;
@@ -362,8 +379,7 @@ public final class NodeLoop {
       }
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
-    // Without writes no group reaches its own limits, so a quiet node would keep its files for
-    // good.
+    // Without writes no group reaches its own limits, so a quiet node would keep its files forever.
     long limit = context.options.limits().maxWalBytes();
     long size = wal.sizeBytes();
     if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {
@@ -444,7 +460,7 @@ public final class NodeLoop {
     fatal.fatal(exitCode, message + ": " + failure.getMessage() + ": " + cause, cause);
   }
 
-  /** Answers every open and queued request. Called after the last pass, or by it. */
+  /** Fails every pending and queued request. Called during or after the last pass. */
   void abandon(ErrorCode error, String message) {
     stopped = true;
     queue.close();

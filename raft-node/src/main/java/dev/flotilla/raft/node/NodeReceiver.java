@@ -16,7 +16,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Receives messages from other nodes on the transport's threads, decodes and queues them. */
+/**
+ * Receives messages from other nodes on the transport's threads. Raft messages are decoded and
+ * queued for the node's event loop, and bulk messages go to the snapshot transfers.
+ */
 final class NodeReceiver implements Transport.Receiver {
   private static final Logger log = LoggerFactory.getLogger(NodeReceiver.class);
 

@@ -45,9 +45,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A recovered node without threads: each part runs when its {@code pass()} is called. {@link
- * RaftNode} adds the threads; a simulator calls the passes in any order. Only queues connect the
- * parts.
+ * A recovered node without threads. Its components are the event loop, the applier that runs the
+ * state machines, and the snapshot worker. They communicate only through queues, and each runs one
+ * iteration when its {@code pass()} is called. {@link RaftNode} adds the threads; a simulator calls
+ * the passes in any order.
  */
 public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeRuntime.class);
@@ -72,8 +73,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private boolean closed;
 
   /**
-   * @param incarnation of the node's folder
-   * @param onDisk the groups that have a folder, open or not
+   * Assembles a node from its recovered state.
+   *
+   * @param incarnation the random id of the node's data directory
+   * @param onDisk the groups that have a directory, open or not
    * @param opener opens a replica while the node runs
    */
   public NodeRuntime(
@@ -175,12 +178,13 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     ingress.submit(channel, batch);
   }
 
+  /** Submits internal requests of the control plane, which may be privileged. */
   @Override
   public void submitOwn(ClientChannel channel, RequestBatch batch) {
     ingress.submit(channel, batch, true);
   }
 
-  /** The incarnation of the node's folder, which a wiped disk does not keep. */
+  /** Returns the random id of the node's data directory, which changes when the disk is wiped. */
   public long incarnation() {
     return incarnation;
   }
@@ -195,6 +199,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return ask(done -> new LoopEvent.OpenRequested(spec, done));
   }
 
+  /** Bootstraps a replica from an initial state that was uploaded to this node. */
   @Override
   public CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
     return ask(done -> new LoopEvent.FoundRequested(spec, done));
@@ -288,8 +293,8 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   }
 
   /**
-   * Answers open requests and closes the files. No pass may be running or follow. The transport
-   * must be closed or deliver nothing.
+   * Fails the pending requests and closes the files. No pass may be running or follow. The
+   * transport must be closed or deliver nothing.
    */
   @Override
   public void close() {

@@ -38,15 +38,20 @@ final class PeerSet {
     this.transport = transport;
   }
 
-  /** A replica was closed, or addresses have changed. */
+  /**
+   * Forces the next refresh to recompute the peers, because a replica was closed or addresses have
+   * changed.
+   */
   void invalidate() {
     invalid = true;
   }
 
   /**
-   * Updates the transport after membership changes. Called in every pass.
+   * Updates the transport after membership changes. Called in every iteration of the node's event
+   * loop.
    *
-   * @param awaitedNow the nodes that changes wait for. Only those with a known address are dialed
+   * @param awaitedNow the nodes that pending membership changes need a connection to. Only those
+   *     with a known address are dialed
    */
   void refresh(
       Collection<Replica> replicas, ActiveReplicas active, Set<Integer> awaitedNow, long nowNanos) {
@@ -76,7 +81,7 @@ final class PeerSet {
     }
   }
 
-  /** The other members of all groups, and the awaited nodes. */
+  /** Returns the other members of all groups, and the nodes that are about to be added. */
   Set<Integer> nodes() {
     return needed.keySet();
   }

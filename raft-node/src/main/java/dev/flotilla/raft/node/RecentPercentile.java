@@ -20,7 +20,10 @@ final class RecentPercentile {
     this.lastRotationNanos = nowNanos;
   }
 
-  /** In nanoseconds, interpolated within a histogram bucket; 0 = nothing was recorded. */
+  /**
+   * Returns the percentile in nanoseconds, interpolated within a histogram bucket, or 0 if nothing
+   * was recorded.
+   */
   long p99Nanos(long nowNanos) {
     long[] counts = new long[DurationStat.BUCKETS];
     Arrays.setAll(counts, stat::inBucket);

@@ -19,8 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one of the {@link ReplicaCopies}, and may then delete the replica. Its steps alternate
- * between the loop, which reads a page of the log at a time, and the threads for slow work (H26).
+ * Copies a replica's state and log to local files ({@link ReplicaCopies}) for the recovery of a
+ * group that has lost its majority, and optionally deletes the replica afterwards. The steps
+ * alternate between the node's event loop, which reads a bounded number of entries at a time, and
+ * background threads, so that slow work does not delay heartbeats (hazard H26 in
+ * docs/internals/hazards.md). An incarnation is a replica's random id, which changes when the
+ * replica loses its data.
  */
 final class ReplicaCopier {
   private interface Step {
@@ -36,7 +40,7 @@ final class ReplicaCopier {
   private final LoopEvent.CopyRequested request;
   private final ReplicaCopy.Builder copy = ReplicaCopy.newBuilder();
 
-  /** The log's last entry at the start. */
+  /** The position of the log's last entry when copying started. */
   private final LogPosition end;
 
   private ReplicaCopier(
@@ -122,7 +126,8 @@ final class ReplicaCopier {
   }
 
   private void copyFrom(long index) {
-    // Up to the last entry, not the commit index: the lost leader may have acknowledged them all.
+    // Copy up to the last entry, not the commit index, because the lost leader may have
+    // acknowledged all of the entries to clients.
     long last = end.getIndex();
     if (request.stateOnly() || index > last) {
       offLoop(this::finish, this::finished);
@@ -194,7 +199,10 @@ final class ReplicaCopier {
     }
   }
 
-  /** Nothing but the copy is affected, so the node goes on. */
+  /**
+   * Deletes the partial copy and fails the request. Nothing else is affected, so the node keeps
+   * running.
+   */
   private void fail(Throwable cause) {
     String folder = copy.getFolder();
     context.snapshots.add(() -> {

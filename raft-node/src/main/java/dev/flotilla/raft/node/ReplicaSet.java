@@ -36,11 +36,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's open replicas, and the steps that open and delete one while the node runs (H58). The
- * loop's thread only, unless stated otherwise. Slow file work runs on the snapshot worker.
+ * A node's open replicas, and the steps that open and delete a replica while the node runs (hazard
+ * H58 in docs/internals/hazards.md). Confined to the node's event loop thread, unless stated
+ * otherwise. Slow file operations run on the snapshot worker.
  *
- * <p>A closed replica leaves the loop, then the applier, then the snapshot worker. Each works in
- * order, so all events of the old replica have reached the loop before its group can open again.
+ * <p>A closing replica is removed from the event loop, then from the applier (which runs the state
+ * machines), then from the snapshot worker. Each processes its work in order, so all events of the
+ * old replica have reached the event loop before its group can be opened again.
+ *
+ * <p>An incarnation is a replica's random id, which changes when the replica loses its data. A seed
+ * is an uploaded initial state from which a group is bootstrapped, as in a restore.
  */
 final class ReplicaSet {
   private static final Logger log = LoggerFactory.getLogger(ReplicaSet.class);
@@ -53,13 +58,13 @@ final class ReplicaSet {
   final MembershipChanges changes;
   final PeerSet peers;
 
-  /** Read by the transport's threads. */
+  /** The groups that accept client requests. Read by the transport's threads. */
   final Map<Integer, ClientIngress.Group> accepting = new ConcurrentHashMap<>();
 
   /** The groups with data on this node, open or not. Read by any thread. */
   final Set<Integer> stored = ConcurrentHashMap.newKeySet();
 
-  /** Whether a replica had been in a term when it was opened. Read by any thread. */
+  /** Whether any replica had a term above 0 when it was opened. Read by any thread. */
   volatile boolean hasHistory;
 
   private final ReplicaContext context;
@@ -68,18 +73,25 @@ final class ReplicaSet {
   private final Function<ReplicaSpec, ReplicaOpening> opener;
   private final Map<Integer, ReplicaSpec> specs = new TreeMap<>();
 
-  /** The result of the one operation that runs for a group. */
+  /**
+   * The future of the open or delete operation in progress, of which each group has at most one.
+   */
   private final Map<Integer, CompletableFuture<Boolean>> running = new TreeMap<>();
 
   private final Map<Integer, ReplicaOpening> openings = new TreeMap<>();
 
   private final ArrayDeque<Runnable> whenDurable = new ArrayDeque<>();
 
-  /** Groups that may have a tombstone. The next start would delete a new replica of theirs. */
+  /**
+   * The groups whose deletion may be unfinished. The deletion must be finished before such a group
+   * is reopened, or the next startup would delete the new replica.
+   */
   private final Set<Integer> halfDeleted = new TreeSet<>();
 
   /**
-   * @param onDisk the groups that have a folder
+   * Creates a set without open replicas.
+   *
+   * @param onDisk the groups that have a directory
    */
   ReplicaSet(
       ReplicaContext context,
@@ -100,7 +112,8 @@ final class ReplicaSet {
   void add(RecoveredReplica replica) {
     ReplicaSpec spec = replica.spec();
     int group = spec.group();
-    // Before the applier has the state machine, because the replica reads its position.
+    // Create the replica before handing the state machine to the applier, because the constructor
+    // reads the state machine's position.
     Replica opened = new Replica(context, replica);
     open.put(group, opened);
     context.active.reset(open.values());
@@ -136,7 +149,10 @@ final class ReplicaSet {
     }
   }
 
-  /** Replaces a replica without entries, or none, by one that begins at the group's seed. */
+  /**
+   * Creates a replica from the group's seed, provided that the node has no replica of the group or
+   * one without entries.
+   */
   void found(ReplicaSpec spec, CompletableFuture<Boolean> done) {
     int group = spec.group();
     Disk disk = context.env.disk();
@@ -177,7 +193,8 @@ final class ReplicaSet {
         opening::prepare,
         () -> {
           RecoveredReplica replica = opening.finish();
-          // A vote in the folder of a group that the log lacks would look like a lost log.
+          // Start the replica only once the WAL durably contains the group. A stored vote without a
+          // log would look like data loss after a crash.
           whenDurable.add(() -> {
             finishSeed(group);
             openings.remove(group);
@@ -195,7 +212,10 @@ final class ReplicaSet {
     }
   }
 
-  /** Reopens, as founders, the replicas that are empty and have heard from no member. */
+  /**
+   * Reopens the replicas that are empty and were never contacted, this time as initial members of
+   * new groups.
+   */
   void bootstrap(CompletableFuture<Boolean> done) {
     List<ReplicaSpec> waiting =
         specs.values().stream()
@@ -287,7 +307,7 @@ final class ReplicaSet {
     }
   }
 
-  /** See {@link Tombstones} for the order. */
+  /** Deletes a group's data, in the crash-safe order that {@link Tombstones} describes. */
   private void erase(int group, Step then) {
     Disk disk = context.env.disk();
     halfDeleted.add(group);
@@ -308,7 +328,7 @@ final class ReplicaSet {
         });
   }
 
-  /** Runs one step on the snapshot worker and the next on the loop. Any thread. */
+  /** Runs one step on the snapshot worker and the next on the event loop. Thread-safe. */
   private void offLoop(int group, Step slow, Step next) {
     context.snapshots.add(() -> {
       try {
@@ -330,7 +350,7 @@ final class ReplicaSet {
     }
   }
 
-  /** Everything in the log is durable. */
+  /** Runs the steps that were waiting for the WAL to be synced. */
   void durable() {
     while (!whenDurable.isEmpty()) {
       whenDurable.remove().run();
@@ -341,7 +361,10 @@ final class ReplicaSet {
     Objects.requireNonNull(running.remove(group)).complete(true);
   }
 
-  /** A failed disk stops the node (H32). After other failures the operation can be repeated. */
+  /**
+   * Fails the group's operation. A failed disk stops the node (hazard H32). After other failures
+   * the operation can be repeated.
+   */
   private void fail(int group, Exception cause) {
     openings.remove(group);
     Objects.requireNonNull(running.remove(group)).completeExceptionally(cause);
@@ -356,14 +379,14 @@ final class ReplicaSet {
     }
   }
 
-  /** Fails the operations that run, because the loop has stopped. */
+  /** Fails the operations in progress, because the event loop has stopped. */
   void abandon(String message) {
     List<CompletableFuture<Boolean>> all = List.copyOf(running.values());
     running.clear();
     all.forEach(done -> done.completeExceptionally(new IllegalStateException(message)));
   }
 
-  /** Closes the replicas' files. Called after the last pass of every thread. */
+  /** Closes the replicas' files. Called after all of the node's threads have stopped. */
   void closeFiles() {
     Exception stopped = new IllegalStateException("the node has stopped");
     openings.values().forEach(opening -> opening.abandon(stopped));

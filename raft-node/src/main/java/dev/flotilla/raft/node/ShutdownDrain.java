@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's orderly shutdown. It refuses new requests, transfers leaderships, finishes requests in
+ * Shuts a node down gracefully: refuses new requests, transfers leaderships, finishes requests in
  * flight and flushes the state machines. All steps share one deadline.
  *
- * <p>Leadership is transferred once: when all nodes of a group stop together, it must not circulate
- * among them.
+ * <p>Leadership is transferred only once, because when all nodes of a group stop together, it must
+ * not circulate among them.
  */
 final class ShutdownDrain {
   private static final Logger log = LoggerFactory.getLogger(ShutdownDrain.class);
@@ -74,7 +74,7 @@ final class ShutdownDrain {
     return stage == Stage.DONE ? Long.MAX_VALUE : deadlineNanos;
   }
 
-  /** Moves to the next stage when possible. Called at the end of each pass. */
+  /** Moves to the next stage when possible. Called at the end of each event-loop iteration. */
   void advance() {
     boolean late = context.nowNanos - deadlineNanos >= 0;
     if (stage == Stage.TRANSFERRING && (transfersOpen == 0 || late)) {

@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Builds the status message of the admin protocol. */
+/**
+ * Builds the admin API's status message for a node and its replicas. An incarnation is the random
+ * id of a node's data directory or of a replica, and changes after data loss.
+ */
 final class StatusReport {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 

@@ -41,13 +41,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Recovers a node from its disk: identity, log, state machines, and steps that a crash interrupted.
  *
- * <p>A replica that lost data rejoins its group with a new identity. One that cannot recover its
- * term and vote refuses to start.
+ * <p>A replica that lost data rejoins its group with a new incarnation (random id). A replica that
+ * cannot recover its term and vote refuses to start. A replica may also be bootstrapped from a
+ * seed, which is an uploaded initial state, as in a restore.
  */
 public final class NodeRecovery {
   private static final Logger log = LoggerFactory.getLogger(NodeRecovery.class);
 
-  /** Folders that exist only after a node has run on the disk. */
+  /** Directories that exist only after a node has run on the disk. */
   public static final List<String> DATA_FOLDERS = List.of(WalRecovery.WAL, ReplicaFolder.GROUPS);
 
   private final NodeOptions options;
@@ -57,7 +58,7 @@ public final class NodeRecovery {
   private final NodeEvents events;
   private final InflightLimit inflightLimit;
 
-  /** Replicas opened since the start. The loop's thread only. */
+  /** The number of replicas opened since startup. Confined to the node's event loop thread. */
   private long openings;
 
   private NodeRecovery(NodeOptions options, NodeEnvironment env, FatalHandler fatal) {
@@ -148,7 +149,11 @@ public final class NodeRecovery {
     }
   }
 
-  /** A node that has deleted its replica has forgotten its votes, and may only join (H50). */
+  /**
+   * Returns the spec, restricted to joining if this node has ever deleted a replica of the group.
+   * Such a node has forgotten its votes, and must not bootstrap the group again (hazard H50 in
+   * docs/internals/hazards.md).
+   */
   private ReplicaSpec allowed(ReplicaSpec spec) throws IOException {
     return Tombstones.exists(env.disk(), spec.group()) ? spec.asJoining() : spec;
   }
@@ -171,7 +176,7 @@ public final class NodeRecovery {
     return new State(store, machine);
   }
 
-  /** Closes the state machine if it fails. */
+  /** Reconciles one replica's state machine with its log. Closes the state machine on failure. */
   private RecoveredReplica recover(
       ReplicaSpec spec, ReplicaFolder folder, State state, WriteAheadLog wal) throws IOException {
     StateMachine machine = state.machine();
@@ -207,7 +212,7 @@ public final class NodeRecovery {
     }
   }
 
-  /** The same steps as at the start, for one replica. */
+  /** Opens one replica while the node runs, with the same steps as at startup. */
   private final class Opening implements ReplicaOpening {
     private final WriteAheadLog wal;
     private final boolean inWal;
@@ -219,7 +224,7 @@ public final class NodeRecovery {
       this.spec = spec;
       this.wal = wal;
       this.inWal = wal.group(spec.group()).isPresent();
-      // A stream of the same name would repeat the incarnation of a deleted replica.
+      // A random stream of the same name would repeat the incarnation of a deleted replica.
       String suffix = "/" + ++openings;
       RandomStreams random = name -> env.random().stream(name + suffix);
       this.logs = new WalRecovery(options, env.disk(), random, owner, List.of(spec));
@@ -230,7 +235,8 @@ public final class NodeRecovery {
       try {
         spec = allowed(spec);
         ReplicaFolder folder = logs.requireFolder(spec, inWal);
-        // A state built from a diverged log is replaced first, which needs the log.
+        // If the log has diverged from the group's, the state must be discarded first, which
+        // requires the WAL and so happens in finish().
         state = folder.isLogDiverged() ? null : openState(spec, folder);
       } catch (IOException | RuntimeException e) {
         abandon(e);

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A crash leaves one kind of gap: the log was reset to a snapshot that the state machine has not
  * installed. The snapshot is then installed again. Other gaps are closed from the log or from an
- * intact snapshot. If neither is possible, data is lost and the replica takes a new incarnation:
- * its log restarts at the state's position with an empty membership, and the leader sends the rest.
+ * intact snapshot. If neither is possible, data is lost and the replica takes a new incarnation (a
+ * new random id, under which it rejoins its group). Its log then restarts at the state's position
+ * with an empty membership, and the leader sends the rest.
  */
 final class StateRecovery {
   private static final Logger log = LoggerFactory.getLogger(StateRecovery.class);
@@ -32,9 +33,6 @@ final class StateRecovery {
   private final SnapshotStore snapshots;
   private final int node;
 
-  /**
-   * @param node this node's id
-   */
   StateRecovery(
       ReplicaSpec spec, ReplicaFolder folder, GroupLog stored, SnapshotStore snapshots, int node) {
     this.spec = spec;

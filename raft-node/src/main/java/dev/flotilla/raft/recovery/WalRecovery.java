@@ -32,12 +32,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the node's log and its replicas' folders, and repairs a damaged log (H34, H35).
+ * Opens the node's write-ahead log and its replicas' directories, and repairs a damaged log
+ * (hazards H34, H35 in docs/internals/hazards.md).
  *
  * <p>Every step is crash-safe and idempotent. First, each replica that may have lost durable data
- * gets a new incarnation; it neither votes nor serves until its group has admitted it again. Only
- * then is the log replaced by its intact part. The leader sends the missing entries. Replicas that
- * lost nothing keep their incarnation.
+ * gets a new incarnation (random id); it neither votes nor serves until its group has admitted it
+ * again. Only then is the log replaced by its intact part. The leader sends the missing entries.
+ * Replicas that lost nothing keep their incarnation.
+ *
+ * <p>A seed is an uploaded initial state from which a group is bootstrapped, as in a restore.
  */
 final class WalRecovery {
   private static final Logger log = LoggerFactory.getLogger(WalRecovery.class);
@@ -49,11 +52,16 @@ final class WalRecovery {
   private final LogIdentity owner;
   private final Map<Integer, ReplicaSpec> specs = new TreeMap<>();
 
-  /** By group: the configured groups, and any found only in the damaged log. */
+  /**
+   * The replica directories by group, for the configured groups and any found only in the damaged
+   * log.
+   */
   private final SortedMap<Integer, ReplicaFolder> folders = new TreeMap<>();
 
   /**
-   * @param random draws new incarnations
+   * Prepares the recovery.
+   *
+   * @param random generates new incarnations
    */
   WalRecovery(
       NodeOptions options,
@@ -69,6 +77,8 @@ final class WalRecovery {
   }
 
   /**
+   * Opens the log, repairing it if necessary.
+   *
    * @param hadLog whether the node had a log here before, so that a missing log means lost data
    * @throws LogDamagedException when the log is damaged and no peer can repair it
    */
@@ -94,7 +104,7 @@ final class WalRecovery {
     }
   }
 
-  /** The configured groups, without those whose folder may be partly deleted. */
+  /** Returns the configured groups, without those whose directory may be partly deleted. */
   private Set<Integer> keptGroups() throws IOException {
     Set<Integer> kept = new TreeSet<>(specs.keySet());
     kept.removeAll(Tombstones.unfinished(disk));
@@ -124,7 +134,7 @@ final class WalRecovery {
   }
 
   /**
-   * Opens or creates a group's folder without using the log.
+   * Opens or creates a group's directory without using the log.
    *
    * @param inWal whether the log holds the group
    */
@@ -143,13 +153,13 @@ final class WalRecovery {
       throw new ReplicaDamagedException(
           name(group) + ": both copies of its term and vote are missing");
     }
-    // A joining replica may have been a member before and lost its folder.
+    // A joining replica may have been a member before and lost its directory.
     ReplicaFolder folder = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
     folders.put(group, folder);
     return folder;
   }
 
-  /** The folder of a configured group, once the log is open. */
+  /** Returns the directory of a configured group, once the log is open. */
   ReplicaFolder folder(int group) {
     ReplicaFolder folder = folders.get(group);
     if (folder == null) {
@@ -197,7 +207,7 @@ final class WalRecovery {
     try (LogRepair repair = LogRepair.read(disk, WAL, owner)) {
       Set<Integer> lost = new TreeSet<>(specs.keySet());
       lost.addAll(repair.damagedGroups());
-      // A deleted replica has nothing to lose, and must not get a folder again.
+      // A deleted replica has nothing to lose, and must not get a directory again.
       lost.removeAll(Tombstones.unfinished(disk));
       lost.removeAll(Seeds.decided(disk));
       lost.removeAll(repair.intactGroups());
@@ -214,7 +224,7 @@ final class WalRecovery {
     }
   }
 
-  /** What a damaged log still says about a group. */
+  /** The state of a group that can still be read from a damaged log. */
   private record Salvage(HardState hardState, Membership membership) {
     static final Salvage NOTHING = new Salvage(HardState.INITIAL, Membership.EMPTY);
 
@@ -223,7 +233,10 @@ final class WalRecovery {
     }
   }
 
-  /** Changes nothing if one of the groups has no other member to recover from. */
+  /**
+   * Gives each group's replica a new incarnation. Changes nothing if one of the groups has no other
+   * member to recover from.
+   */
   private void renewIncarnations(Set<Integer> groups, String reason, IntFunction<Salvage> salvage)
       throws IOException {
     Map<Integer, HardState> inLog = new TreeMap<>();
@@ -255,7 +268,7 @@ final class WalRecovery {
         disk, name(group), owner, group, incarnationRandom(group), hardState, rejoining);
   }
 
-  /** Reconciles a group's folder with its log, even after a crash during recovery. */
+  /** Reconciles a group's directory with its log, even after a crash during recovery. */
   void reconcile(ReplicaSpec spec, WriteAheadLog wal) throws IOException {
     int group = spec.group();
     discardDivergedLog(group, wal);
@@ -309,8 +322,8 @@ final class WalRecovery {
   }
 
   /**
-   * Whether the replica waits for a leader and no peer has contacted it. Any message from a peer,
-   * even a heartbeat, would have raised its term above 0.
+   * Returns whether the replica waits for a leader and no peer has contacted it. Any message from a
+   * peer, even a heartbeat, would have raised its term above 0.
    */
   private static boolean wasNeverContacted(ReplicaFolder folder, GroupLog log) {
     return log.base().index() == 0
@@ -320,7 +333,10 @@ final class WalRecovery {
         && folder.hardState().equals(HardState.INITIAL);
   }
 
-  /** The newer of the two stored copies of term and vote. The folder's copy is written first. */
+  /**
+   * Returns the newer of the two stored copies of term and vote. The directory's copy is written
+   * first.
+   */
   static HardState newer(HardState inFolder, HardState inLog, String name) throws IOException {
     if (inFolder.term() != inLog.term()) {
       return inFolder.term() > inLog.term() ? inFolder : inLog;

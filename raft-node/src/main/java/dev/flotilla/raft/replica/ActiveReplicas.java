@@ -5,21 +5,23 @@ import java.util.Collection;
 import java.util.function.Consumer;
 
 /**
- * The replicas that a pass of the loop visits: those that have had an input, or whose deadline has
- * come. So a pass costs no more on a node with many groups. The loop's thread only.
+ * The replicas that a pass (one iteration of the node's event loop) visits: those that have had an
+ * input, or whose deadline has passed. So a pass costs no more on a node with many groups. Confined
+ * to the event loop's thread.
  *
  * <p>A replica's deadline changes only through an input, so it is read once, after the pass.
  */
 public final class ActiveReplicas {
-  /** With fewer replicas, every pass visits all. */
+  /** The number of replicas below which every pass visits all of them. */
   public static final int MIN_REPLICAS = 10;
 
   /**
-   * All replicas are visited this often, for what has no deadline: a compaction that is retried.
+   * The interval at which all replicas are visited, for work without a deadline, such as retrying a
+   * compaction.
    */
   private static final long VISIT_ALL_NANOS = 100_000_000L;
 
-  /** In the order of their groups; {@link Replica#position} is the index. */
+  /** All open replicas in group order, indexed by {@link Replica#position}. */
   private Replica[] all = {};
 
   private long[] deadlines = {};
@@ -27,7 +29,7 @@ public final class ActiveReplicas {
   private final BitSet quiescent = new BitSet();
   private long visitedAllNanos;
 
-  /** A replica was opened or closed. */
+  /** Rebuilds the set after a replica was opened or closed. */
   public void reset(Collection<Replica> replicas) {
     for (Replica replica : all) {
       replica.position = Replica.NO_POSITION;
@@ -56,7 +58,7 @@ public final class ActiveReplicas {
     active.set(0, all.length);
   }
 
-  /** Adds the replicas whose deadline has come. */
+  /** Adds the replicas whose deadline has passed. */
   public void addDue(long nowNanos) {
     if (!areMany() || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
       visitedAllNanos = nowNanos;
@@ -70,7 +72,7 @@ public final class ActiveReplicas {
     }
   }
 
-  /** In the order of their groups. */
+  /** Visits the active replicas in group order. */
   public void forEach(Consumer<Replica> action) {
     for (int i = active.nextSetBit(0); i >= 0; i = active.nextSetBit(i + 1)) {
       action.accept(all[i]);
@@ -78,9 +80,10 @@ public final class ActiveReplicas {
   }
 
   /**
-   * Ends a pass, and returns the first deadline of all replicas.
+   * Ends a pass, and returns the earliest deadline of all replicas.
    *
-   * @param durable whether the log is synced; otherwise the replicas stay, to learn of the sync
+   * @param durable whether the log is synced; if not, the replicas stay active so that they are
+   *     notified of the sync
    */
   public long endPass(boolean durable) {
     for (int i = active.nextSetBit(0); i >= 0; i = active.nextSetBit(i + 1)) {
@@ -97,7 +100,9 @@ public final class ActiveReplicas {
     return first;
   }
 
-  /** Whether a replica's heartbeats paused at the end of the last pass. */
+  /**
+   * Returns whether any replica had paused its heartbeats, being idle, at the end of the last pass.
+   */
   public boolean anyQuiescent() {
     return !quiescent.isEmpty();
   }

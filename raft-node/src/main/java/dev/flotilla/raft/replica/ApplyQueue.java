@@ -21,16 +21,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The path from commit to the state machine: entries within a window, reads behind the entries they
- * wait for, and snapshots that replace earlier entries. The loop's thread only.
+ * Feeds one replica's committed entries, confirmed reads and received snapshots to the applier,
+ * which runs the state machine on another thread. A window limits the entries that are submitted
+ * but not yet applied, and reads are queued behind the entries that they depend on. A snapshot's
+ * {@code base} is its log position. Confined to the node's event loop thread.
  */
 final class ApplyQueue {
-  /** Maximum bytes of entries submitted to the applier and not yet applied (H52). */
+  /**
+   * Maximum bytes of entries submitted to the applier and not yet applied (hazard H52 in
+   * docs/internals/hazards.md).
+   */
   private static final long MAX_WINDOW_BYTES = 8L << 20;
 
   /**
-   * Bytes alone do not bound the work, because a tiny entry may remove many expired records. A
-   * replica that catches up would hold all those changes in one batch, and delay the other groups.
+   * The maximum number of entries in the window. Bytes alone do not bound the work, because a tiny
+   * entry may remove many expired records. A replica that catches up would hold all those changes
+   * in one batch, and delay the other groups.
    */
   private static final int WINDOW_ENTRIES = 128;
 
@@ -45,12 +51,12 @@ final class ApplyQueue {
   private final ClientRequests requests;
   private final LeaderClock leaderClock;
 
-  /** The window follows the size of the log cache, which is smaller on a small heap. */
+  /** The window's size, which follows that of the log cache and is thus smaller on a small heap. */
   private final long windowBytes;
 
   private final List<ReadyRead> readyReads = new ArrayList<>();
 
-  /** State hashes that are wanted, by an index above {@link #submittedIndex}. */
+  /** The pending requests for the state hash at an index above {@link #submittedIndex}. */
   private final NavigableMap<Long, CompletableFuture<OptionalLong>> hashes = new TreeMap<>();
 
   /** The last entry that is committed and durable. */
@@ -64,7 +70,7 @@ final class ApplyQueue {
   /** The state machine's position, as last reported. */
   private AppliedPosition applied;
 
-  /** The folder of the snapshot last offered to the core, in case the core accepts it. */
+  /** The directory of the snapshot last offered to the core, in case the core accepts it. */
   private String offered = "";
 
   private @Nullable Installing installing;
@@ -96,19 +102,20 @@ final class ApplyQueue {
   }
 
   /**
-   * The metadata of a snapshot. It has the membership of its own position, never a newer one (H40).
+   * Returns the metadata for a snapshot, with the membership in effect at that position, never a
+   * newer one (hazard H40).
    *
    * <p>After damage that membership may be unknown, and is then empty. This is safe: a replica that
-   * installs it neither votes nor campaigns until a later entry names the members. Waiting for such
-   * an entry could block forever, when committing it needs the follower that waits for the
-   * snapshot.
+   * installs the snapshot neither votes nor campaigns until a later entry names the members.
+   * Waiting for such an entry could block forever, when committing it needs the follower that waits
+   * for the snapshot.
    */
   SnapshotMeta baseAt(AppliedPosition position) {
     long index = position.index();
     return new SnapshotMeta(index, position.term(), core.chainAt(index), core.membershipAt(index));
   }
 
-  /** Entries up to {@code index} are committed and durable. */
+  /** Records that entries up to {@code index} are committed and durable. */
   void extend(long index) {
     target = Math.max(target, index);
   }
@@ -129,12 +136,15 @@ final class ApplyQueue {
     return entries;
   }
 
-  /** The folder of the snapshot that is offered to the core next. */
+  /** Records the directory of the snapshot that is offered to the core next. */
   void offered(String directory) {
     offered = directory;
   }
 
-  /** The core accepted the offered snapshot: the log restarts at {@code base}. */
+  /**
+   * Prepares to install the offered snapshot, which the Raft core has accepted. The log restarts at
+   * {@code base}.
+   */
   void install(SnapshotMeta base) {
     target = base.index();
     submittedIndex = base.index();
@@ -142,7 +152,7 @@ final class ApplyQueue {
     abandonHashes();
   }
 
-  /** All writes so far are durable: installs a waiting snapshot. */
+  /** Submits a waiting snapshot for installation, now that all log writes are durable. */
   void durable() {
     Installing ready = installing;
     if (ready != null) {
@@ -152,7 +162,7 @@ final class ApplyQueue {
     }
   }
 
-  /** Whether there are entries to submit, and room in the window. */
+  /** Returns whether there are entries to submit and the window has capacity for them. */
   boolean isDue() {
     return submittedIndex < windowEnd() && submittedBytes < windowBytes && installing == null;
   }
@@ -161,13 +171,16 @@ final class ApplyQueue {
     return Math.min(target, applied.index() + WINDOW_ENTRIES);
   }
 
-  /** The next entries to submit, see {@link RaftCore#entries}. */
+  /** Returns the next entries to submit, see {@link RaftCore#entries}. */
   List<Entry> next() {
     long last = hashes.isEmpty() ? windowEnd() : Math.min(windowEnd(), hashes.firstKey());
     return core.entries(submittedIndex + 1, last, Applier.PAGE_BYTES);
   }
 
-  /** The state hash once the index is applied; empty if the state has passed it, or cannot say. */
+  /**
+   * Returns the state hash at exactly this applied index. The result is empty if the state is
+   * already past the index or the hash cannot be computed.
+   */
   CompletableFuture<OptionalLong> hashAt(long index) {
     var hash = hashes.computeIfAbsent(index, _ -> new CompletableFuture<>());
     submitHashes();
@@ -241,7 +254,7 @@ final class ApplyQueue {
     return submittedIndex < target;
   }
 
-  /** Whether every committed entry is applied. */
+  /** Returns whether every committed entry is applied. */
   boolean isDone() {
     return submittedIndex == target && applied.index() >= submittedIndex;
   }

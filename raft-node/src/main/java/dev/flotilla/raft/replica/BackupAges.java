@@ -11,24 +11,31 @@ import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How old the backups in each target are, and which are late. Pure.
+ * Computes, without side effects, the age of the backups in each target (backup storage location)
+ * and whether they are overdue. A target is written either continuously by the backup service, or
+ * by individual backups. Restore points are timestamped with the metadata group's replicated clock.
  *
- * @param groupMillis the time of the labels' group, if this node has it. It counts before the
- *     node's own clock, which may be wrong
+ * @param groupMillis the current time of that clock, if this node hosts the group. This time takes
+ *     precedence over the node's wall clock, which may be wrong
  */
 record BackupAges(
     SortedMap<String, TargetRecord> targets, OptionalLong groupMillis, long wallMillis) {
-  /** Twice the longest time between two cuts. */
+  /**
+   * The maximum age for a continuous backup: twice the longest interval between two restore points.
+   */
   static final long SERVICE_LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   static final long BACKUP_LIMIT_MILLIS = TimeUnit.DAYS.toMillis(2);
 
-  /** After this, the newest backup is taken to have been the only one that was planned. */
+  /**
+   * The age after which a backup that has not been repeated is assumed to be a one-off, and is no
+   * longer overdue.
+   */
   static final long ONE_OFF_MILLIS = TimeUnit.DAYS.toMillis(14);
 
   private static final long CLOCK_SKEW_MILLIS = 5_000;
 
-  /** What an agent reports as a label when its target has lost everything. */
+  /** The timestamp that a backup process reports when its target has lost everything. */
   private static final long NO_LABEL = 1;
 
   private record Judged(long restorableMillis, BackupTargetStatus status) {
@@ -38,8 +45,9 @@ record BackupAges(
   }
 
   /**
-   * A late target is the worst. Otherwise a service counts before single backups, whose age would
-   * look like an outage of the service; and a target of which nothing is expected counts last.
+   * Orders targets so that the last one represents the cluster in the status. An overdue target
+   * ranks highest. Next comes a continuous target, because the age of individual backups would look
+   * like an outage of the service. A target without an age limit ranks lowest.
    */
   private static final Comparator<Judged> WORST_LAST =
       Comparator.comparing((Judged each) -> each.status.getLate())
@@ -81,7 +89,10 @@ record BackupAges(
   }
 
   /**
-   * @param isLast whether the cluster has nothing newer, and no service
+   * Returns the status of one target.
+   *
+   * @param isLast whether this target has the cluster's newest backup and there is no backup
+   *     service
    */
   private BackupTargetStatus judge(
       String name, TargetRecord target, boolean isLast, boolean agesUnknown) {
@@ -114,7 +125,11 @@ record BackupAges(
     return interval == 0 ? 0 : Math.max(BACKUP_LIMIT_MILLIS, 2 * interval);
   }
 
-  /** A group's time that is ahead runs slowly, and stands still while the group is down. */
+  /**
+   * Returns the age of a restore point. If the group's clock was ahead of the wall clocks, the wall
+   * clock is consulted too, because such a clock runs slowly and stands still while the group is
+   * down.
+   */
   private long age(long label, long aheadMillis) {
     long byGroup = groupMillis.orElse(wallMillis) - label;
     long byClock = aheadMillis > CLOCK_SKEW_MILLIS ? wallMillis - (label - aheadMillis) : 0;

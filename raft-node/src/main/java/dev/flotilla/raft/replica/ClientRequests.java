@@ -25,15 +25,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client requests of one replica, from the queue to their reply. Every request is answered
- * (H31):
+ * Tracks the client requests of one replica from arrival to reply, and batches them for the Raft
+ * core. Every request is answered (hazard H31 in docs/internals/hazards.md):
  *
  * <ul>
  *   <li>not proposed: NOT_APPLIED, or the result of {@link StateMachine#screen};
- *   <li>proposed: APPLIED from the applier, or UNKNOWN when the timeout passes, leadership is lost,
- *       or the replica stops;
+ *   <li>proposed: APPLIED once the state machine has run the command, or UNKNOWN when the timeout
+ *       passes, leadership is lost, or the replica stops;
  *   <li>queries: APPLIED with the result, or NOT_APPLIED, because they have no effect.
  * </ul>
+ *
+ * <p>Times are read from the group's replicated wall clock ({@link LeaderClock}). A roll call (a
+ * client's own ReadIndex-style quorum check) never reaches this class.
  */
 final class ClientRequests {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -50,24 +53,30 @@ final class ClientRequests {
   private List<ClientCall> queries = new ArrayList<>();
   private List<ClientCall> leaseQueries = new ArrayList<>();
 
-  /** Commands that wait for the end of a cut; null = there is no hold. */
+  /**
+   * The commands that are delayed while a backup determines a consistent cut across all groups, or
+   * null if commands are not being delayed.
+   */
   private @Nullable List<ClientCall> held;
 
   /** The id of the next proposal or read, unique until the replica restarts. */
   private long nextId = 1;
 
-  // Sent to clients with a refusal.
+  // The leadership state, which is sent to clients with a refusal.
   private LeaderHint leader = LeaderHint.getDefaultInstance();
   private boolean leading;
   private long term;
 
-  /** Added to the answers of stale reads, so that clients can avoid a replica that is cut off. */
+  /**
+   * The leader hint for replies to stale reads, which lets clients avoid a replica that has lost
+   * contact with its leader.
+   */
   private Reply hearsLeader = Reply.getDefaultInstance();
 
   /** The latest time used by an answered read. */
   private long confirmedMillis;
 
-  /** Whether the disk has room to apply committed entries. */
+  /** Whether the disk has space to apply committed entries. */
   private boolean hasSpace = true;
 
   ClientRequests(ReplicaContext context, StateMachineHandle handle, LeaderClock leaderClock) {
@@ -94,8 +103,9 @@ final class ClientRequests {
   }
 
   /**
-   * Whether the disk is too full for a command, in the log or in the state machine. Commands that
-   * free room may use most of the reserve, and those that lead to it half.
+   * Returns whether the disk is too full for a command, in the log or in the state machine.
+   * Commands that free space may use most of the disk's reserve, and commands that free space only
+   * later may use half of it.
    */
   boolean lacksSpaceFor(ByteString command) {
     if (!hasSpace) {
@@ -124,7 +134,8 @@ final class ClientRequests {
       return;
     }
     if (term == 0 && call.minIndex() == 0) {
-      // It waits for a restore or a leader. Its empty state would say that every key is absent.
+      // This replica is waiting for a restore or a leader. Its empty state would report every key
+      // as absent.
       refuse(call, ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica has no data yet");
       return;
     }
@@ -155,7 +166,7 @@ final class ClientRequests {
     }
   }
 
-  /** Returns whether the state machine has answered the command, which stays out of the log. */
+  /** Lets the state machine answer a command without logging it, and returns whether it did. */
   private boolean screen(ClientCall call) {
     Optional<byte[]> result = stateMachine.screen(call.body().toByteArray(), leaderClock.millis());
     if (result.isEmpty()) {
@@ -172,7 +183,7 @@ final class ClientRequests {
     return true;
   }
 
-  /** Keeps commands back. The limit of requests in flight bounds them. */
+  /** Starts delaying commands. The node's limit on in-flight requests bounds their number. */
   void hold() {
     held = new ArrayList<>();
   }
@@ -181,7 +192,10 @@ final class ClientRequests {
     return held != null;
   }
 
-  /** Ends the hold. The caller must take or refuse the returned commands. */
+  /**
+   * Stops delaying commands, and returns the delayed ones, which the caller must resubmit or
+   * refuse.
+   */
   List<ClientCall> release() {
     List<ClientCall> waiting = held == null ? List.of() : held;
     held = null;
@@ -193,8 +207,8 @@ final class ClientRequests {
   }
 
   /**
-   * Passes the gathered requests to the core: one read round for each kind of query, entries for
-   * the commands.
+   * Passes the batched requests to the Raft core: one read for each kind of query, and log entries
+   * for the commands.
    */
   void submit(Consumer<Input> step) {
     if (!queries.isEmpty()) {
@@ -228,15 +242,19 @@ final class ClientRequests {
   }
 
   /**
-   * A time that a quorum has certainly seen. A lease is younger than an election timeout, and so is
-   * the heartbeat round it comes from. The result is never before the time of an answered read.
+   * Returns the time to use for a lease read, which a quorum must certainly have seen. The
+   * heartbeat round behind a valid lease is less than an election timeout old. The result is never
+   * before the time of an answered read.
    */
   private long leaseMillis() {
     long maxAgeMillis = 2 * context.options.raft().electionTimeoutMinNanos() / NANOS_PER_MILLI;
     return Math.max(confirmedMillis, leaderClock.millis() - maxAgeMillis);
   }
 
-  /** A command of the node's own has an entry to itself. */
+  /**
+   * Returns the end of the range of commands that share the next log entry. An internal command
+   * always gets a separate entry.
+   */
   private int endOfEntry(List<ClientCall> calls, int from) {
     if (calls.get(from).isOwn()) {
       return from + 1;
@@ -285,7 +303,10 @@ final class ClientRequests {
     refuseAll(reads.take(readId).calls(), reason);
   }
 
-  /** The proposal of this committed entry; null if it was made on another node. */
+  /**
+   * Removes and returns the proposal of a committed entry, or returns null if another node proposed
+   * it.
+   */
   @Nullable Proposal takeCommitted(long index, long entryTerm) {
     Proposal proposal = proposals.takeAt(index, entryTerm);
     if (proposal != null) {
@@ -295,8 +316,8 @@ final class ClientRequests {
   }
 
   /**
-   * Answers all proposals after {@code committedIndex}: the next leader decides whether they
-   * commit.
+   * Fails the pending reads, and replies UNKNOWN to the proposals after {@code committedIndex},
+   * whose outcome depends on the next leader.
    */
   void leadershipLost(long committedIndex) {
     for (ClientCall call : proposals.takeAfter(committedIndex)) {
@@ -324,7 +345,7 @@ final class ClientRequests {
     return proposals.isEmpty() && reads.isEmpty() && !hasGathered() && !isHolding();
   }
 
-  /** Answers all open requests because the replica or the node stops. */
+  /** Fails all pending requests because the replica or the node stops. */
   void close(ErrorCode error, String message) {
     commands.addAll(release());
     for (List<ClientCall> gathered : List.of(commands, queries, leaseQueries)) {
@@ -364,7 +385,7 @@ final class ClientRequests {
       switch (reason) {
         case NOT_LEADER -> refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "not the leader");
         case TRANSFERRING ->
-            // Naming this leader would bring the client back to it.
+            // A hint to this leader would send the client straight back here.
             refuse(
                 call,
                 ErrorCode.ERROR_CODE_NOT_LEADER,

@@ -5,17 +5,22 @@ import dev.flotilla.raft.log.GroupLog;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when to compact one group's log, and up to which entry. The limits, in bytes and entries
- * (H53), also hold for followers, because their disks fill as well (H52).
+ * Decides when to compact one group's log, and up to which entry. The limits in bytes and entries
+ * (hazard H53 in docs/internals/hazards.md) also apply to followers, because their disks fill as
+ * well (hazard H52).
  *
- * <p>First the state machine is flushed. Then the log is cut at the flushed position, minus a
- * reserve for slow followers, and never after an entry that a backup agent lacks. The limit of the
- * node's log overrides that, see {@link #giveUp}.
+ * <p>First the state machine is flushed. Then the log is compacted up to the flushed position,
+ * minus a reserve for slow followers, but not past an entry that a backup agent (a process that
+ * archives the log) still needs. The size limit of the node's shared log overrides that; see {@link
+ * #giveUp}.
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
 
-  /** All snapshots of a node share its rate limit, so one counts on only this part of it. */
+  /**
+   * All snapshot transfers of a node share one rate limit, so a single transfer is assumed to get
+   * the limit divided by this number.
+   */
   private static final int RATE_LIMIT_DIVISOR = 8;
 
   private static final long SLOW_TRANSFER_BYTES_PER_SECOND = 8 << 20;
@@ -25,7 +30,7 @@ final class CompactionPolicy {
   private final long compactEntries;
   private final long keepBytes;
 
-  /** Applied since the last flush for compaction. */
+  /** The number of entries applied since the last flush for compaction. */
   private long entries;
 
   private long bytes;
@@ -38,10 +43,10 @@ final class CompactionPolicy {
   private long bytesAtFlush;
   private long notBeforeNanos;
 
-  /** No entry up to this index is kept for an agent. */
+  /** The index up to which no entries are retained for backup agents. */
   private long givenUpIndex;
 
-  /** Where the last compaction asked to cut the log. */
+  /** The index up to which the last compaction was requested. */
   private long requestedIndex;
 
   CompactionPolicy(NodeOptions.Limits limits, GroupLog log, long nowNanos) {
@@ -54,9 +59,10 @@ final class CompactionPolicy {
   }
 
   /**
-   * How long a snapshot of this size may take to arrive, in whole seconds.
+   * Returns how long the transfer of a snapshot of this size may take, rounded down to whole
+   * seconds.
    *
-   * @param rateLimit bytes per second; 0 = none
+   * @param rateLimit the limit in bytes per second, or 0 if there is none
    */
   static long transferNanos(long snapshotBytes, long rateLimit) {
     long bytesPerSecond =
@@ -79,7 +85,7 @@ final class CompactionPolicy {
     return !flushing && nowNanos - notBeforeNanos >= 0;
   }
 
-  /** The flush failed because the disk is full. */
+  /** Schedules a retry after the flush failed because the disk is full. */
   void failed(long nowNanos) {
     flushing = false;
     forced = false;
@@ -88,7 +94,11 @@ final class CompactionPolicy {
     notBeforeNanos = nowNanos + RETRY_NANOS;
   }
 
-  /** A flush starts. {@code force}: the node's log is over its limit, so no reserve is kept. */
+  /**
+   * Records the start of a flush.
+   *
+   * @param force whether to keep no reserve, because the node's shared log must shrink
+   */
   void begin(boolean force) {
     flushing = true;
     forced = force;
@@ -102,19 +112,26 @@ final class CompactionPolicy {
     return forced;
   }
 
-  /** The entries up to {@code index} must go, whether the agents have them or not. */
+  /**
+   * Stops retaining the entries up to {@code index}, even if backup agents have not archived them.
+   */
   void giveUp(long index) {
     givenUpIndex = index;
     // Makes a compaction due.
     bytes = Math.max(bytes, compactBytes);
   }
 
-  /** The entries after the result are kept for agents that have all up to {@code archived}. */
+  /**
+   * Returns the index after which entries are retained, given that the agents have archived
+   * everything up to {@code archived}.
+   */
   long keptAfter(long archived) {
     return Math.max(archived, givenUpIndex);
   }
 
-  /** Returns where to cut the log, once the state up to {@code flushedIndex} is durable. */
+  /**
+   * Returns the index up to which to compact, once the state up to {@code flushedIndex} is durable.
+   */
   long end(long flushedIndex, GroupLog log, long archived) {
     flushing = false;
     requestedIndex = Math.min(beforeReserve(flushedIndex, log), keptAfter(archived));

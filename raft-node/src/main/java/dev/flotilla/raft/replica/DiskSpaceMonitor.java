@@ -13,10 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reserves the last part of the disk for the log. Below the reserve, leaders accept only commands
- * that free space, which leaves space for votes, compaction and snapshots. Below a quarter of it,
- * they refuse all commands, and followers ignore appended ones: they still vote, and catch up when
- * there is room. Free space is measured at most once a second, or every 50 ms when little is left.
+ * Monitors free disk space, and keeps a reserve for the Raft log. When free space is below the
+ * reserve, leaders accept only commands that free space, which leaves space for votes, compaction
+ * and snapshots. Below a quarter of the reserve, leaders refuse all commands and followers ignore
+ * appends that contain commands; followers still vote, and catch up when space is available. Free
+ * space is measured at most once per second, or every 50 ms when little is left.
  */
 public final class DiskSpaceMonitor {
   private static final Logger log = LoggerFactory.getLogger(DiskSpaceMonitor.class);
@@ -55,13 +56,13 @@ public final class DiskSpaceMonitor {
     this.events = events;
   }
 
-  /** Free space on the disk; 0 when it could not be measured. */
+  /** Returns the free space on the disk, or 0 if it could not be measured. */
   public long usableBytes(long nowNanos) {
     measure(nowNanos);
     return usableBytes;
   }
 
-  /** Used and usable space together; 0 when it is not known. */
+  /** Returns the sum of used and usable space, or 0 if it is unknown. */
   public long totalBytes() {
     try {
       return disk.totalBytes();
@@ -70,33 +71,40 @@ public final class DiskSpaceMonitor {
     }
   }
 
-  /** Whether leaders refuse commands that need room. */
+  /** Returns whether leaders refuse commands that need space. */
   public boolean isFull(long nowNanos) {
     measure(nowNanos);
     return full;
   }
 
-  /** Whether leaders still accept commands that only lead to free space. */
+  /**
+   * Returns whether leaders still accept commands that free space only later, such as setting a
+   * TTL.
+   */
   boolean hasHalfTheReserve(long nowNanos) {
     return usableBytes(nowNanos) >= reserveBytes / 2;
   }
 
-  /** Whether leaders refuse all commands, and followers ignore appended ones. */
+  /**
+   * Returns whether leaders refuse all commands, and followers ignore appends that contain
+   * commands.
+   */
   boolean isCritical(long nowNanos) {
     measure(nowNanos);
     return critical;
   }
 
-  /** Whether little more than the reserve is left. */
+  /** Returns whether less than {@link #LOW_FACTOR} times the reserve is free. */
   boolean isLow(long nowNanos) {
     measure(nowNanos);
     return low;
   }
 
   /**
-   * Whether a follower ignores the message because it appends commands. The effect is that of a
-   * lost message: heartbeats keep the follower in its group, and the leader sends the entries
-   * again. The leader's own entries are small, and the group cannot work without them.
+   * Returns whether a follower ignores the message because it appends commands. The effect is that
+   * of a lost message: heartbeats keep the follower in its group, and the leader sends the entries
+   * again. No-op and membership entries are accepted, because they are small and the group cannot
+   * work without them.
    */
   boolean ignores(Message message, long nowNanos) {
     if (!(message instanceof Message.AppendEntries append)) {

@@ -1,16 +1,19 @@
 package dev.flotilla.raft.replica;
 
 /**
- * Spaces out the elections that a node with many groups starts. Each election makes every voter
- * store a vote, during which its loop waits. If all groups started at once on a slow disk, the
- * answers would come after the next timeout, and no group would ever find a leader. The loop's
- * thread only.
+ * Rate-limits the elections that a node with many groups starts. Each election makes every voter
+ * persist a vote, which blocks the voter's event loop. If all groups campaigned simultaneously on a
+ * slow disk, the replies would arrive after the next election timeout, and no group would ever
+ * elect a leader. Confined to the node's event loop thread.
  */
 final class ElectionPacer {
-  /** Three nodes that start elections at this pace can just keep up with each other's votes. */
+  /**
+   * The interval between elections, as a multiple of the time to persist a vote. Three nodes that
+   * start elections at this rate can just keep up with each other's votes.
+   */
   private static final int VOTES_BETWEEN_ELECTIONS = 3;
 
-  /** One hiccup of the disk must not hold up the elections that follow for long. */
+  /** Caps each sample, so that one slow write does not delay later elections for long. */
   private static final long MAX_VOTE_NANOS = 20_000_000L;
 
   /** How long storing a vote takes, as a moving average. */
@@ -22,7 +25,10 @@ final class ElectionPacer {
     voteNanos = (voteNanos + Math.min(tookNanos, MAX_VOTE_NANOS)) / 2;
   }
 
-  /** The time at which the caller may start an election. Turns are given in the order of calls. */
+  /**
+   * Reserves and returns the time at which the caller may start an election. Times are assigned in
+   * call order.
+   */
   long takeTurn(long nowNanos) {
     long turn = Math.max(nowNanos, nextTurnNanos);
     nextTurnNanos = turn + VOTES_BETWEEN_ELECTIONS * voteNanos;

@@ -4,17 +4,18 @@ import dev.flotilla.raft.env.Clock;
 import java.util.function.LongSupplier;
 
 /**
- * A group's time, stamped into entries by the leader and compared with expiry times by reads (H57).
- * It follows the latest time that the wall clocks of a quorum have reached, so a minority of wrong
- * clocks cannot move it ahead:
+ * The replicated wall clock of a group. The leader timestamps entries with it, and reads compare it
+ * with expiry times (hazard H57 in docs/internals/hazards.md). The clock follows the latest time
+ * that the wall clocks of a quorum have reached, so a minority of wrong clocks cannot move it
+ * ahead:
  *
  * <ul>
- *   <li>It never goes back, and is never behind a time in an entry, a heartbeat or a vote. A quorum
- *       has seen a read's time before the read is answered, so a key that expired under one leader
- *       does not reappear under the next.
- *   <li>A lag of more than a second, as after downtime, is corrected at once, before a new leader
- *       stamps its first command. So no key that is set afterwards expires early.
- *   <li>Other differences are corrected by at most an eighth of the elapsed time.
+ *   <li>The clock never goes back, and is never behind a time in an entry, a heartbeat or a vote. A
+ *       quorum has seen a read's time before the read is answered, so a key that expired under one
+ *       leader does not reappear under the next.
+ *   <li>A lag of more than a second, as after downtime, is corrected immediately, before a new
+ *       leader timestamps its first command. So no key that is set afterwards expires early.
+ *   <li>Other differences are slewed, by at most an eighth of the elapsed time.
  * </ul>
  */
 final class LeaderClock {
@@ -32,11 +33,13 @@ final class LeaderClock {
   /** Remaining lag behind the quorum's wall clocks. */
   private long behindNanos;
 
-  /** The group's time less that of the monotonic clock, as of the last reading. */
+  /** The group's time minus the monotonic time, as of the last reading. */
   private volatile long offsetNanos;
 
   /**
-   * @param lastMillis the group's time in the state machine; 0 when it has none
+   * Creates the clock.
+   *
+   * @param lastMillis the group's time in the state machine, or 0 if it has none
    * @param quorumMillis the latest time that the wall clocks of a quorum have reached; {@link
    *     WallClocks#UNKNOWN} without contact to a quorum
    */
@@ -65,7 +68,7 @@ final class LeaderClock {
     comparedNanos = clock.nanoTime() - COMPARE_EVERY_NANOS;
   }
 
-  /** Milliseconds since 1970. */
+  /** Advances the clock, and returns the group's time in milliseconds since 1970. */
   long millis() {
     long now = clock.nanoTime();
     long elapsed = Math.max(0, now - atNanos);
@@ -87,22 +90,25 @@ final class LeaderClock {
   }
 
   /**
-   * For any thread. It is no earlier than any reading so far, and runs on while the loop sleeps.
+   * Returns the group's time; callable from any thread. The result is no earlier than any previous
+   * reading, and keeps advancing while the node's event loop is idle.
    */
   long publishedMillis() {
-    long offset = offsetNanos; // first, so that the clock is read after the reading that set it
+    // Read the offset first, so that nanoTime() is called after the update that set it.
+    long offset = offsetNanos;
     return (offset + clock.nanoTime()) / NANOS_PER_MILLI;
   }
 
   /**
-   * How far the time is ahead of a quorum's wall clocks; 0 if by less than a second, or unknown.
+   * Returns how far this clock is ahead of a quorum's wall clocks, or 0 if the difference is under
+   * a second or unknown.
    */
   long aheadMillis() {
     long reached = quorumMillis.getAsLong();
     if (reached == WallClocks.UNKNOWN) {
       return 0;
     }
-    // What the next reading will give, without taking one.
+    // Predict the next reading without updating the clock.
     long elapsed = Math.max(0, clock.nanoTime() - atNanos);
     long aheadNanos = groupNanos + elapsed - elapsed / SLEW_DIVISOR - reached * NANOS_PER_MILLI;
     return aheadNanos > JUMP_NANOS ? aheadNanos / NANOS_PER_MILLI : 0;

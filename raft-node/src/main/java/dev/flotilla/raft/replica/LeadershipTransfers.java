@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Operators' requests to transfer leadership. Each is answered when the transfers of all its groups
- * have ended, or at its deadline.
+ * Tracks operators' requests to transfer the leadership of one group, or of all groups that this
+ * node leads. A request completes when all of its transfers have ended, or at its deadline.
  */
 public final class LeadershipTransfers {
   private static final long DEFAULT_TIMEOUT_MILLIS = 5_000;

@@ -11,11 +11,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How far the backup agents have come, and so which entries they lack. An agent that stops renewing
- * its order is forgotten. Thread-safe.
+ * Tracks how far each backup agent (a process that archives the log) has read, so that compaction
+ * retains the entries that it still needs. An agent's retention lease expires unless it is renewed.
+ * This class also keeps the progress of each target (backup storage location) for the node's
+ * status. Thread-safe.
  */
 public final class LogRetention {
-  /** No agent needs any entry. */
+  /** The archived index if no agent needs any entry. */
   static final long ALL_ARCHIVED = Long.MAX_VALUE;
 
   private record Order(Map<Integer, Long> archived, long untilNanos) {}
@@ -23,6 +25,8 @@ public final class LogRetention {
   private final SortedMap<String, Order> orders = new TreeMap<>();
 
   private SortedMap<String, TargetRecord> targets = new TreeMap<>();
+
+  /** The group whose replicated clock timestamps the backups. */
   private int clockGroup;
 
   public synchronized void show(Map<String, TargetRecord> recorded, int groupOfLabels) {
@@ -30,7 +34,7 @@ public final class LogRetention {
     clockGroup = groupOfLabels;
   }
 
-  /** Empty when no agent has reported. */
+  /** Returns the backup status, or empty if no agent has reported progress. */
   public synchronized Optional<BackupStatus> status(Collection<Replica> replicas, Clock clock) {
     if (targets.values().stream()
         .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
@@ -48,7 +52,7 @@ public final class LogRetention {
     orders.put(agent, new Order(new TreeMap<>(archived), untilNanos));
   }
 
-  /** The last index of the group that every agent has. */
+  /** Returns the group's last index that every agent has archived. */
   synchronized long archived(int group, long nowNanos) {
     orders.values().removeIf(order -> nowNanos - order.untilNanos() >= 0);
     return orders.values().stream()

@@ -7,8 +7,8 @@ import java.util.EnumMap;
 /**
  * Limits log lines about a replica's role changes. A replica that cannot win a pre-vote alternates
  * between follower and pre-candidate in the same term; each such change is logged once a minute.
- * Leader changes are always logged, but at most {@value #MAX_A_MINUTE} times a minute in one term.
- * The loop's thread only.
+ * Leader changes are always logged, but at most {@value #MAX_A_MINUTE} times per minute in one
+ * term. Confined to the node's event loop thread.
  */
 final class LogThrottle {
   static final int MAX_A_MINUTE = 20;
@@ -44,7 +44,7 @@ final class LogThrottle {
     return true;
   }
 
-  /** Number of changes not logged since the last call. */
+  /** Returns the number of changes not logged since the last call. */
   long takeSuppressed() {
     long count = suppressed;
     suppressed = 0;

@@ -17,16 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An operator's membership change of one group. It proposes the first step to the core, a learner
- * or a joint membership, and watches until the target membership is reached. The core of this
- * leader or the next one takes the later steps.
+ * Carries out an operator's request to add, remove or replace a member of one group. This class
+ * proposes the first step (a learner or a joint membership) to the Raft core, and then reports
+ * progress until the target membership is settled, that is, committed and not joint. The core of
+ * this leader or of the next one takes the later steps automatically.
  */
 final class MemberChange {
   private static final Logger log = LoggerFactory.getLogger(MemberChange.class);
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final long DEFAULT_TIMEOUT_MILLIS = 300_000;
 
-  /** A day: other changes of the group's members wait for this one. */
+  /**
+   * The maximum timeout of one day, which is needed because this change blocks the group's other
+   * membership changes.
+   */
   private static final long MAX_TIMEOUT_MILLIS = 86_400_000;
 
   /**
@@ -51,12 +55,12 @@ final class MemberChange {
   private final Replica replica;
   private final MemberChangeListener listener;
 
-  /** The node to add; 0 for none. */
+  /** The node to add, or 0 if there is none. */
   private final int addedNode;
 
   private final String address;
 
-  /** The node to remove; 0 for none. */
+  /** The node to remove, or 0 if there is none. */
   private final int removedNode;
 
   private final String goal;
@@ -66,13 +70,13 @@ final class MemberChange {
   private long deadlineNanos;
   private long stepDeadlineNanos;
 
-  /** The next report, or the next try of a refused step. */
+  /** The time of the next progress report, or of the next attempt at a refused step. */
   private long reportNanos;
 
   /** Whether the core has accepted a step that may still take effect. */
   private boolean stepAccepted;
 
-  /** Whether the node to add was not connected at some time. */
+  /** Whether the change has had to wait for a connection to the new node. */
   private boolean connectionAwaited;
 
   MemberChange(
@@ -107,7 +111,7 @@ final class MemberChange {
     reportNanos = context.nowNanos;
   }
 
-  /** The change in words, as in "adding node 4". */
+  /** Returns a description of the change, such as "adding node 4". */
   String goal() {
     return goal;
   }
@@ -116,12 +120,12 @@ final class MemberChange {
     return stage == Stage.ENDED;
   }
 
-  /** The node that must be connected before the change can start; 0 for none. */
+  /** Returns the node that must be connected before the change can start, or 0 if there is none. */
   int awaitedNode() {
     return stage == Stage.STARTING && connectionAwaited ? addedNode : 0;
   }
 
-  /** Why the request is invalid; null when it is valid. */
+  /** Returns the reason why the request is invalid, or null if it is valid. */
   @Nullable String validationError() {
     boolean replaces = addedNode != 0 && removedNode != 0;
     if (addedNode == 0 && removedNode == 0) {
@@ -140,7 +144,7 @@ final class MemberChange {
     return null;
   }
 
-  /** When the next call of {@link #advance} is due. */
+  /** Returns when the next call of {@link #advance} is due. */
   long nextDeadlineNanos() {
     return Math.min(deadlineNanos, reportNanos);
   }
@@ -207,8 +211,9 @@ final class MemberChange {
   }
 
   /**
-   * A new node dials the nodes in its cluster file, and this node dials a configured or registered
-   * one. The address in the request is unverified, so the group's data must not be sent there.
+   * Waits for a connection to the new node, and fails the change after a timeout. A new node dials
+   * the nodes in its configuration, and this node dials only a configured or registered address.
+   * The address in the request is unverified, so the group's data must not be sent there.
    */
   private void awaitConnection() {
     connectionAwaited = true;
@@ -238,7 +243,9 @@ final class MemberChange {
     return new Membership(voters, Set.of(), learners, Set.of(), membership.members());
   }
 
-  /** Why the group would stop with these voters; null when it would not. */
+  /**
+   * Returns an error message if the target's voters lack a responsive majority, or null otherwise.
+   */
   private @Nullable String quorumError(Membership target, CoreStatus status) {
     if (target.voters().isEmpty()) {
       return "node " + removedNode + " is the group's last voter";
@@ -365,7 +372,7 @@ final class MemberChange {
     }
   }
 
-  /** Ends the change because this node can no longer follow it. */
+  /** Ends the change because this node can no longer track its progress. */
   void abandon(String reason) {
     if (stage == Stage.ENDED) {
       return;
@@ -379,7 +386,10 @@ final class MemberChange {
     }
   }
 
-  /** A learner that has died must not hold up the group's next change until the timeout. */
+  /**
+   * Cancels the change if it is waiting for this learner to catch up, so that a dead learner can be
+   * removed without waiting for the timeout.
+   */
   void cancelIfWaitingFor(int learner) {
     if (stage == Stage.CATCHING_UP && learner == addedNode) {
       end(ChangeStage.CHANGE_STAGE_UNKNOWN, "another request removes node " + learner);

@@ -10,7 +10,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** One change at a time per group. */
+/**
+ * The membership changes that operators have requested from this node, at most one per group at a
+ * time.
+ */
 public final class MembershipChanges {
   private final ReplicaContext context;
   private final SortedMap<Integer, MemberChange> running = new TreeMap<>();
@@ -19,7 +22,7 @@ public final class MembershipChanges {
     this.context = context;
   }
 
-  /** The final progress of a change that never started. */
+  /** Returns the final progress message for a change that never started. */
   public static ChangeMembersProgress refusal(String message) {
     return ChangeMembersProgress.newBuilder()
         .setStage(ChangeStage.CHANGE_STAGE_NOT_APPLIED)
@@ -61,7 +64,10 @@ public final class MembershipChanges {
     running.put(group, change);
   }
 
-  /** Continues all changes. Called in every pass, before the log is written. */
+  /**
+   * Continues all changes. Called in every iteration of the node's event loop, before the log is
+   * written.
+   */
   public void advance() {
     for (Iterator<MemberChange> all = running.values().iterator(); all.hasNext(); ) {
       MemberChange change = all.next();
@@ -72,7 +78,7 @@ public final class MembershipChanges {
     }
   }
 
-  /** The nodes whose connection a change waits for. */
+  /** Returns the nodes whose connection a change waits for. */
   public Set<Integer> awaitedNodes() {
     if (running.isEmpty()) {
       return Set.of();

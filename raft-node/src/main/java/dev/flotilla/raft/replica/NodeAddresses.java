@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The addresses of other nodes. The configuration comes first, then what a node has registered,
- * then the membership, which keeps the address from the time when the node was added. The loop's
- * thread only.
+ * Resolves the addresses of other nodes. The local configuration takes precedence, then the address
+ * that a node has registered in the cluster metadata, and then the address in the Raft membership,
+ * which dates from when the node was added. Confined to the node's event loop thread.
  */
 public final class NodeAddresses {
   private final NodeOptions options;
@@ -22,13 +22,15 @@ public final class NodeAddresses {
   }
 
   /**
-   * @param advertised the address in the membership, may be empty
+   * Returns a node's address.
+   *
+   * @param advertised the address in the membership, which may be empty
    */
   public String of(int node, String advertised) {
     return options.addressOf(node, registered.getOrDefault(node, advertised));
   }
 
-  /** The configured and the registered nodes. */
+  /** Returns the addresses of all configured and registered nodes. */
   public Map<Integer, String> all() {
     Map<Integer, String> all = new TreeMap<>(registered);
     all.putAll(options.addresses());

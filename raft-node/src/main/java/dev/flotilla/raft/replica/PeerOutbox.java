@@ -12,9 +12,12 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One pass's messages to peers, in two queues: those that can be sent at once, and those that must
- * wait until the log is durable. Messages of all groups to one peer share a batch, up to the
- * message size limit.
+ * Buffers the Raft messages of one event-loop iteration, in two queues: those that can be sent
+ * immediately, and those that must wait until the log is durable. Messages of all groups to one
+ * peer share a batch, up to the message size limit.
+ *
+ * <p>Pulses (small liveness messages for peers in other data centres) are batched separately, so
+ * that log entries cannot delay them.
  */
 public final class PeerOutbox {
   /**
@@ -39,7 +42,10 @@ public final class PeerOutbox {
   }
 
   /**
-   * @param disk its state is sent to peers, because a node low on space should not lead
+   * Creates an empty outbox.
+   *
+   * @param disk the source of the disk status that is sent to peers, because a node that is low on
+   *     space should not lead
    */
   PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk) {
     this.transport = transport;
@@ -68,8 +74,11 @@ public final class PeerOutbox {
   }
 
   /**
-   * @param incarnation of the sending replica
-   * @param groupMillis the group's time in heartbeats and vote replies; 0 otherwise
+   * Queues a message.
+   *
+   * @param incarnation the sending replica's random id
+   * @param groupMillis the group's replicated wall-clock time for heartbeats and vote replies, and
+   *     otherwise 0
    */
   void add(int group, Effect.Send send, long incarnation, long groupMillis) {
     Message message = send.message();
@@ -90,7 +99,10 @@ public final class PeerOutbox {
     return transport.takesPulses(node);
   }
 
-  /** It leaves once all writes so far are durable, as an answer must. */
+  /**
+   * Queues a pulse. Pulses are sent only once all earlier writes are durable, because they may be
+   * replies.
+   */
   void addPulse(int group, Message pulse, long incarnation) {
     pulsesTo(pulse.to()).addMessages(MessageCodec.encode(group, pulse, incarnation, 0));
   }

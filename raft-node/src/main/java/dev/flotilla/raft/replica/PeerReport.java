@@ -3,14 +3,14 @@ package dev.flotilla.raft.replica;
 import dev.flotilla.proto.raft.v1.MessageBatch;
 
 /**
- * The sender's status in every batch of messages; see {@link MessageBatch}.
+ * The status of the sending node, which is piggybacked on every {@link MessageBatch}.
  *
- * @param wallMillis 0 when unknown
+ * @param wallMillis the sender's wall-clock time, or 0 if unknown
  */
 public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis) {
   public static final PeerReport NONE = new PeerReport(0, false, false, 0);
 
-  /** Approximate JIT warm-up time under load. */
+  /** The cap on the reported uptime, which approximates the JIT warm-up time under load. */
   static final int MAX_UPTIME_MILLIS = 60_000;
 
   public static PeerReport of(MessageBatch batch) {
@@ -22,7 +22,8 @@ public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, in
   }
 
   /**
-   * Whether this node has run much longer than one with that uptime, and so makes a faster leader.
+   * Returns whether the sender has run much longer than the given uptime, so that its warmed-up JVM
+   * would make it a faster leader.
    */
   boolean isWarmerThan(int otherUptimeMillis) {
     return uptimeMillis > 2 * otherUptimeMillis;

@@ -21,17 +21,22 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a replica's roll calls on the network's threads, so that they wait neither for the loop
- * nor for its fsync. A client that has the answers of the leader and of a majority of its voters,
- * all to calls that it sent after some moment, has done what {@code ReadIndex} does for that
- * moment.
+ * Answers roll calls for one replica. A roll call is a ReadIndex-style quorum check that a client
+ * performs itself: it queries the leader and a majority of the voters for their terms. Replies to
+ * requests that were all sent after some moment confirm the leader for that moment. Roll calls are
+ * answered on the network threads, so they wait neither for the node's event loop nor for its
+ * fsync.
  *
- * <p>That holds only if nobody learns of a term, a commit index, a membership or a time before this
- * class does. So the loop {@linkplain #publish publishes} them ahead of each effect.
+ * <p>This is safe only if no other party learns of a term, commit index, membership or time before
+ * this class does. So the event loop {@linkplain #publish publishes} them before it carries out
+ * each effect of the Raft core. Voters are identified by their incarnation, a random id that
+ * changes when a replica loses its data.
  */
 public final class Presence {
   /**
-   * @param leadership null unless it leads, and has committed an entry of this term
+   * The Raft state that is visible to the network threads.
+   *
+   * @param leadership null unless this replica is the leader and has committed an entry of its term
    */
   private record Published(long term, @Nullable Leadership leadership, long commitIndex) {}
 
@@ -43,10 +48,13 @@ public final class Presence {
   private final RandomGenerator random;
   private volatile Published published = new Published(0, null, 0);
 
-  /** Written under the monitor, so that no work follows the closing of the state machine. */
+  /**
+   * Whether the replica has stopped. Written while synchronized, so that no query is submitted
+   * after the state machine is closed.
+   */
   private volatile boolean stopped;
 
-  // The loop's thread only.
+  // Confined to the node's event loop thread.
   private Membership namedMembership = Membership.EMPTY;
   private long leadershipNumber;
 
@@ -61,14 +69,14 @@ public final class Presence {
     this.clock = clock;
     this.stateMachine = stateMachine;
     this.applier = context.applier;
-    // A group may be opened again in this process, and must then draw other numbers.
+    // A group may be opened again in this process, and must then generate different leadership ids.
     this.random =
         context.env.random().stream("leadership/g" + stateMachine.group + "/" + context.nowNanos);
     publish();
   }
 
-  /** The loop's thread only. */
-  @SuppressWarnings("ReferenceEquality") // it runs for each effect, and a membership is immutable
+  /** Makes the current Raft state visible to the network threads. Called only by the event loop. */
+  @SuppressWarnings("ReferenceEquality") // hot path, and memberships are immutable
   void publish() {
     Published before = published;
     long term = core.term();
@@ -106,12 +114,15 @@ public final class Presence {
         .toList();
   }
 
-  /** The replica has failed or is closed. Call it before its state machine is closed. */
+  /**
+   * Stops answering because the replica has failed or is closing. Must be called before the state
+   * machine is closed.
+   */
   synchronized void stop() {
     stopped = true;
   }
 
-  /** Any thread. The caller flushes the call's channel. */
+  /** Answers a roll call, from any thread. The caller must flush the call's channel. */
   public void answer(ClientCall call) {
     Published now = published;
     Reply.Builder reply =
@@ -131,11 +142,15 @@ public final class Presence {
     }
   }
 
-  /** A watch may have shown a committed entry already, so the answer waits until it is applied. */
+  /**
+   * Answers once {@code commitIndex} is applied, because a client's watch may already have observed
+   * a committed entry.
+   */
   private void answerAsLeader(ClientCall call, Reply.Builder reply, long commitIndex) {
     Optional<byte[]> result =
         stateMachine.machine.tryRollCall(call.body().toByteArray(), commitIndex);
-    reply.setGroupMillis(clock.publishedMillis()); // no earlier than the state that it shows
+    // Read the time afterwards, so that it is no earlier than the state in the result.
+    reply.setGroupMillis(clock.publishedMillis());
     if (result.isPresent()) {
       stateMachine.metrics.reads.incrementAndGet();
       call.answer(reply.setResult(UnsafeByteOperations.unsafeWrap(result.get())));

@@ -6,7 +6,10 @@ import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.request.InflightLimit;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 
-/** The parts of a replica, opened from the disk and consistent with each other. */
+/**
+ * The components of a replica after recovery has opened them from disk and made them consistent
+ * with each other.
+ */
 public record RecoveredReplica(
     ReplicaSpec spec,
     ReplicaFolder folder,

@@ -36,10 +36,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of one group: steps its core and carries out the effects. The loop's thread only.
+ * A replica of one group: feeds inputs to its {@link RaftCore} and carries out the effects.
+ * Confined to the node's event loop, whose iterations are called passes.
  *
- * <p>An exception from the core stops only this replica (H30); earlier effects stay valid, as after
- * a crash. An exception from the log stops the node.
+ * <p>An exception from the core stops only this replica (hazard H30 in docs/internals/hazards.md);
+ * earlier effects stay valid, as after a crash. An exception from the log stops the node.
+ *
+ * <p>A wake is a command that the state machine has scheduled for itself. A cut is a consistent set
+ * of log positions for a backup. A roll call is a client's own ReadIndex-style quorum check. An
+ * incarnation is a replica's random id, and a pulse is an out-of-band heartbeat or its reply.
  */
 public final class Replica implements Effects {
   private static final Logger log = LoggerFactory.getLogger(Replica.class);
@@ -67,7 +72,7 @@ public final class Replica implements Effects {
   private final ReplicaEvents events;
   private final WakeSchedule wake = new WakeSchedule();
 
-  /** Its index in {@link ActiveReplicas}, while it is open. */
+  /** This replica's index in {@link ActiveReplicas}, while it is open. */
   int position = NO_POSITION;
 
   private Role role = Role.FOLLOWER;
@@ -75,7 +80,7 @@ public final class Replica implements Effects {
   private int leader;
   private int lastLeader;
 
-  /** The last entry written in this pass and not yet reported as durable; index 0 for none. */
+  /** The last index written in this pass and not yet reported as durable, or 0 if none. */
   private long writtenIndex;
 
   private long writtenTerm;
@@ -83,7 +88,7 @@ public final class Replica implements Effects {
   /** Term and vote written in this pass and not yet reported as durable. */
   private @Nullable HardState writtenHardState;
 
-  /** Its latest turn from the {@link ElectionPacer}, before which no election timeout expires. */
+  /** The earliest time at which the {@link ElectionPacer} allows the next election. */
   private long electionTurnNanos = Long.MIN_VALUE;
 
   private long wakeProposalId;
@@ -139,7 +144,7 @@ public final class Replica implements Effects {
     return role == Role.LEADER && failure == null;
   }
 
-  /** The leader's node id; 0 = unknown. */
+  /** Returns the leader's node id, or 0 if it is unknown. */
   public int leader() {
     return leader;
   }
@@ -148,7 +153,7 @@ public final class Replica implements Effects {
     return term;
   }
 
-  /** Why this replica failed; null while it works. */
+  /** Returns the reason why this replica failed, or null if it has not. */
   public @Nullable String failure() {
     return failure;
   }
@@ -181,7 +186,7 @@ public final class Replica implements Effects {
     return entries;
   }
 
-  /** Committed entries up to {@code to}, as many as fit; none if {@code from} is later. */
+  /** Returns as many of the committed entries in {@code from..to} as fit, possibly none. */
   public List<Entry> committed(long from, long to, long maxBytes) {
     long last = Math.min(to, applyQueue.target());
     try {
@@ -227,7 +232,7 @@ public final class Replica implements Effects {
     transfers.startIfDiskFull();
   }
 
-  /** Whether the core may learn of its timeout now. A turn is for the timeouts before it. */
+  /** Returns whether the election rate limit allows the core's due timeout to fire now. */
   private boolean hasTurn() {
     if (role == Role.LEADER || !context.active.areMany()) {
       return true;
@@ -238,9 +243,7 @@ public final class Replica implements Effects {
     return context.nowNanos >= electionTurnNanos;
   }
 
-  /**
-   * @param groupMillis the sender's group time; 0 when unknown
-   */
+  /** Handles a peer's message; {@code groupMillis} is its {@link LeaderClock} time, or 0. */
   public void receive(Message message, long incarnation, long groupMillis) {
     if (message instanceof Message.HeartbeatReply && !message.isPulse()) {
       metrics.heartbeatsAcked.incrementAndGet();
@@ -269,7 +272,7 @@ public final class Replica implements Effects {
     }
   }
 
-  /** Whether requests of this pass wait for {@link #submitGathered}. */
+  /** Returns whether requests of this pass wait for {@link #submitGathered}. */
   public boolean hasGathered() {
     return requests.hasGathered();
   }
@@ -343,12 +346,12 @@ public final class Replica implements Effects {
     return failure == null ? changeRefusal : Refusal.NOT_LEADER;
   }
 
-  /** Whether this replica is a member of its group, according to its own log. */
+  /** Returns whether this replica is a member of its group, according to its own log. */
   public boolean isMember() {
     return failure == null && status().membershipStatus() == MembershipStatus.MEMBER;
   }
 
-  /** Proposes the command that the state machine waits for, when it is due. */
+  /** Proposes the command that the state machine has scheduled, if it is due. */
   public void proposeWake() {
     if (!mayProposeWake()) {
       return;
@@ -367,7 +370,7 @@ public final class Replica implements Effects {
             wakeProposalId, leaderClock.millis(), CommandFrame.encodeOwn(command.get())));
   }
 
-  /** Until an entry of this leader's term is applied, the log may already hold the command. */
+  /** Requires an applied entry of this term; until then the log may already hold the command. */
   private boolean mayProposeWake() {
     return leads() && !draining && !requests.isHolding() && applyQueue.applied().term() == term;
   }
@@ -477,8 +480,8 @@ public final class Replica implements Effects {
   // ---------------------------------------------------------------- the rest of a pass
 
   /**
-   * Writes term and vote to the replica's folder before the log, so that the log never has a newer
-   * copy (H13).
+   * Writes term and vote to the replica's directory first, so that the log never has a newer copy
+   * (hazard H13).
    */
   public void persistHardState() {
     if (writtenHardState != null) {
@@ -492,7 +495,7 @@ public final class Replica implements Effects {
     }
   }
 
-  /** All writes so far are durable: notifies the core and installs a waiting snapshot. */
+  /** Notifies the core that all writes so far are durable, and installs a waiting snapshot. */
   public void durable() {
     if (failure == null) {
       applyQueue.durable();
@@ -509,9 +512,7 @@ public final class Replica implements Effects {
     }
   }
 
-  /**
-   * Submits committed entries to the applier within the window, then the reads that wait for them.
-   */
+  /** Submits as many committed entries as the applier may queue, and then the confirmed reads. */
   public void submitCommitted() {
     if (failure != null) {
       return;
@@ -533,7 +534,7 @@ public final class Replica implements Effects {
     stateMachine.loopWaits = draining || applyQueue.isBehind();
   }
 
-  /** When this replica needs the next pass, on the monotonic clock. */
+  /** Returns when this replica needs the next pass, on the monotonic clock. */
   public long nextDeadlineNanos() {
     if (failure != null) {
       return Long.MAX_VALUE;
@@ -556,12 +557,12 @@ public final class Replica implements Effects {
     stateMachine.loopWaits = true;
   }
 
-  /** Whether no request or entry is in flight. */
+  /** Returns whether no request or entry is in flight. */
   public boolean isDrained() {
     return failure != null || (requests.isIdle() && applyQueue.isDone());
   }
 
-  /** Answers all open requests because the replica is closed or the node stops. */
+  /** Fails all pending requests because the replica is closed or the node stops. */
   public void close(ErrorCode error, String message) {
     answerOpen(error, message);
     transfers.ended(new Effect.TransferEnded(0, message));
@@ -576,7 +577,7 @@ public final class Replica implements Effects {
     }
   }
 
-  /** No request stays unanswered when a replica ends (H31). */
+  /** Fails every pending request, so that none is left without a reply (hazard H31). */
   private void answerOpen(ErrorCode error, String message) {
     presence.stop();
     if (role == Role.LEADER) {

@@ -6,7 +6,11 @@ import dev.flotilla.raft.log.GroupLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the compactions of one replica's log that its {@link CompactionPolicy} wants. */
+/**
+ * Starts the compactions of one replica's log, as decided by its {@link CompactionPolicy} or forced
+ * by the size of the write-ahead log that all groups of the node share. Entries that a backup has
+ * not yet archived are retained if space allows.
+ */
 public final class ReplicaCompaction {
   private static final Logger log = LoggerFactory.getLogger(ReplicaCompaction.class);
 
@@ -16,7 +20,10 @@ public final class ReplicaCompaction {
   private final ApplyQueue applyQueue;
   private final CompactionPolicy policy;
 
-  /** True if the log's limit has forced the last compaction, and not merely a quiet node. */
+  /**
+   * Whether the last compaction was forced by the shared log's size limit, and not merely by the
+   * cleanup of an idle node.
+   */
   private boolean wasOverLimit;
 
   ReplicaCompaction(
@@ -33,15 +40,17 @@ public final class ReplicaCompaction {
   }
 
   /**
-   * Returns where to cut the log.
+   * Returns the compaction request for the Raft core, once the state is flushed up to {@code
+   * index}.
    *
-   * @param snapshotBytes of the last snapshot, which also has what the state's size leaves out
+   * @param snapshotBytes the size of the last snapshot, which includes data that the state's
+   *     logical size omits
    */
   Input.Compact flushed(long index, long snapshotBytes) {
     long stateBytes = Math.max(replica.stateSize().bytes(), snapshotBytes);
     long transferNanos =
         CompactionPolicy.transferNanos(stateBytes, context.options.snapshots().bytesPerSecond());
-    // A follower gets no room that writes may soon need.
+    // When disk space is low, writes take priority over retaining entries for a follower.
     boolean hasSpace = !context.disk.isLow(context.nowNanos);
     boolean isLarge = stateBytes > context.options.limits().maxWalBytes();
     return new Input.Compact(
@@ -57,7 +66,10 @@ public final class ReplicaCompaction {
     policy.failed(context.nowNanos);
   }
 
-  /** The archive gets no room that writes may soon need. */
+  /**
+   * Returns the last index that backups have archived. When disk space is low, everything counts as
+   * archived, because writes take priority.
+   */
   private long archived() {
     long archived = context.retention.archived(replica.group, context.nowNanos);
     return archived != LogRetention.ALL_ARCHIVED && context.disk.isLow(context.nowNanos)
@@ -71,9 +83,12 @@ public final class ReplicaCompaction {
     }
   }
 
-  /** The node's log is too large, and this group holds the oldest segment (H53). */
+  /**
+   * Forces a compaction, as when the shared log is too large and this group's entries keep its
+   * oldest segment from being deleted (hazard H53 in docs/internals/hazards.md).
+   */
   public void startNow(boolean isOverLimit) {
-    // On a disk that runs low, the next compaction stops waiting for the follower.
+    // When disk space is low, the next compaction stops waiting for a lagging follower.
     boolean waits =
         (wasOverLimit || !isOverLimit)
             && policy.isForcedCompactionPending(stored)
@@ -83,7 +98,10 @@ public final class ReplicaCompaction {
     }
   }
 
-  /** Compacts the log if that makes a stored snapshot obsolete: it may hold long-deleted data. */
+  /**
+   * Compacts the log if that makes a stored snapshot obsolete, because the snapshot may hold
+   * long-deleted data.
+   */
   public void startPastSnapshot() {
     long applied = applyQueue.applied().index();
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
@@ -92,7 +110,7 @@ public final class ReplicaCompaction {
   }
 
   /**
-   * Stops keeping entries for the archive if they keep the node's log above its limit.
+   * Stops retaining entries for backups if they keep the node's log above its limit.
    *
    * @param excessBytes by how much the log is too large
    */

@@ -11,7 +11,10 @@ import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Shared by the loop and its replicas. The loop's thread only. */
+/**
+ * The services and state that a node's event loop shares with all of its replicas. Confined to the
+ * event loop's thread.
+ */
 public final class ReplicaContext {
   public final NodeOptions options;
   public final NodeAddresses addresses;
@@ -29,10 +32,13 @@ public final class ReplicaContext {
   public final LogRetention retention = new LogRetention();
   public final ReplyOutbox replies = new ReplyOutbox();
 
-  /** The last report of each other node. */
+  /** The latest status received from each other node. */
   private final Map<Integer, PeerReport> reports = new HashMap<>();
 
-  /** The time of all inputs of one pass; updated after the disk write. */
+  /**
+   * The monotonic time that is used for all inputs of one event-loop iteration. Updated again after
+   * each fsync.
+   */
   public long nowNanos;
 
   public ReplicaContext(
@@ -67,7 +73,7 @@ public final class ReplicaContext {
     return reports.getOrDefault(node, PeerReport.NONE);
   }
 
-  /** Whether this node started much later than the other, so its JVM is less warmed up. */
+  /** Returns whether this node started much later than the other, so its JVM is less warmed up. */
   public boolean isColderThan(int node) {
     return reportOf(node).isWarmerThan(peers.uptimeMillis());
   }

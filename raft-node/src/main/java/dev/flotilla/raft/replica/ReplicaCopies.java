@@ -21,15 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies of a node's replicas, from which a group that has lost its majority is founded again.
+ * Stores copies of a node's replicas, from which a group that has lost its majority is bootstrapped
+ * again.
  *
  * <pre>
- * copies/gID-NUMBER                 while somebody reads it
- * kept/gID-TERM-INDEX-INCARNATION   of a stopped replica, until an operator deletes it
+ * copies/gID-NUMBER                 a temporary copy, while a recovery reads it
+ * kept/gID-TERM-INDEX-INCARNATION   the copy of a stopped replica, until an operator deletes it
  * </pre>
  *
- * Each has a checkpoint in {@code state}, the later entries in {@code log}, and its description in
- * {@code COPY}. A copy moves to {@code kept} only when it is whole and durable.
+ * <p>The incarnation is the replica's random id. Each copy has a checkpoint in {@code state}, the
+ * later entries in {@code log}, and its description in {@code COPY}. A copy moves to {@code kept}
+ * only when it is complete and durable.
  */
 public final class ReplicaCopies {
   private static final Logger log = LoggerFactory.getLogger(ReplicaCopies.class);
@@ -43,7 +45,10 @@ public final class ReplicaCopies {
   private static final String DESCRIPTION = "/COPY";
   private static final int MAX_DESCRIPTION_BYTES = 16 << 20;
 
-  /** A repeated recovery adds copies, and only the newest matter. */
+  /**
+   * The maximum number of kept copies that are listed. A repeated recovery adds copies, and only
+   * the newest matter.
+   */
   private static final int MAX_LISTED = 256;
 
   private static final Pattern FOLDER = Pattern.compile("(copies|kept)/g[0-9a-f-]{1,80}");
@@ -55,7 +60,7 @@ public final class ReplicaCopies {
     this.disk = disk;
   }
 
-  /** Creates the folder of a new copy in place of the group's earlier ones, and returns it. */
+  /** Creates the directory of a new copy in place of the group's earlier ones, and returns it. */
   public String begin(int group, long number) throws IOException {
     for (String name : disk.list(TEMPORARY)) {
       if (name.startsWith("g" + group + "-")) {
@@ -72,12 +77,12 @@ public final class ReplicaCopies {
     return folder + "/state";
   }
 
-  /** Whether the name is that of a copy's file, and so leads nowhere else. */
+  /** Returns whether the name is valid for a file of a copy, which rules out path traversal. */
   public static boolean isFileName(String name) {
     return FILE.matcher(name).matches();
   }
 
-  /** The last entry that a copy has. */
+  /** Returns the position of a copy's last entry. */
   public static LogPosition endOf(ReplicaCopy copy) {
     return copy.getTermEndsCount() == 0 ? copy.getState() : copy.getTermEndsList().getLast();
   }
@@ -109,13 +114,15 @@ public final class ReplicaCopies {
     return entries;
   }
 
-  /** Adds the files to a description. */
+  /** Syncs the copy's files, and adds them to its description. */
   public ReplicaCopy finish(ReplicaCopy.Builder copy) throws IOException {
     for (String part : List.of(STATE, LOG)) {
       String directory = copy.getFolder() + "/" + part.replace("/", "");
       for (String name : disk.list(directory)) {
         try (DiskFile file = disk.open(directory + "/" + name, Disk.OpenMode.READ)) {
-          file.sync(); // the state machine may not have done so (H39)
+          // The state machine may not have synced the file (hazard H39 in
+          // docs/internals/hazards.md).
+          file.sync();
           copy.addFiles(CopyFile.newBuilder().setName(part + name).setSizeBytes(file.size()));
         }
       }
@@ -124,7 +131,7 @@ public final class ReplicaCopies {
     return copy.setVersion(VERSION).build();
   }
 
-  /** Keeps a finished copy for good; durable on return. */
+  /** Makes a finished copy permanent; durable on return. */
   public ReplicaCopy keep(ReplicaCopy copy, long lastTerm, long lastIndex) throws IOException {
     String folder =
         "%s/g%s-%s-%s-%x"
@@ -133,7 +140,8 @@ public final class ReplicaCopies {
     DiskFiles.write(disk, copy.getFolder() + DESCRIPTION, ByteBuffer.wrap(kept.toByteArray()));
     disk.syncDirectory(copy.getFolder());
     disk.createDirectories(KEPT);
-    // Left by a run that ended before it deleted the replica, which is therefore still there.
+    // An existing directory is from an attempt that ended before it deleted the replica, so the
+    // data is not lost.
     disk.deleteRecursively(folder);
     disk.rename(copy.getFolder(), folder);
     disk.syncDirectory(KEPT);
@@ -141,7 +149,7 @@ public final class ReplicaCopies {
     return kept;
   }
 
-  /** The kept copies that this release can read, those with the highest terms first. */
+  /** Returns the kept copies that this release can read, those with the highest terms first. */
   public List<ReplicaCopy> kept() throws IOException {
     List<ReplicaCopy> copies = new ArrayList<>();
     for (String name : disk.list(KEPT)) {

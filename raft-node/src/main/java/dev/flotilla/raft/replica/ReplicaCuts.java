@@ -11,13 +11,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A leader's steps of a cut. The loop's thread only.
+ * A leader's part in taking a consistent cut for a backup: one log position per group, at which all
+ * logs ended at a common instant. The coordinator first has every leader {@linkplain #hold hold}
+ * (delay) new writes and report its log end, and then has it confirm that position and release the
+ * writes. Confined to the node's event loop thread.
  *
- * <p>A position is confirmed if the log ended there from the hold to the release, the replica led
- * in the same term after the release, and the entry is committed. So at any instant between hold
- * and release, every write that had been acknowledged or read is at or before the position, and no
- * later one is. The proof needs no clock. The hold only makes it likely that the log stands still:
- * a leader that has released itself and has had nothing to propose still confirms.
+ * <p>A position is confirmed if the log ended there from the hold to the release, the replica still
+ * led in the same term after the release, and the entry is committed. So at any instant between
+ * hold and release, every write that had been acknowledged or read is at or before the position,
+ * and no later write is. The proof needs no clock. The hold only makes it likely that the log does
+ * not grow: a leader whose hold timed out still confirms if it has had nothing to propose.
  */
 public final class ReplicaCuts {
   private static final long CONFIRM_NANOS = 3_000_000_000L;
@@ -58,21 +61,24 @@ public final class ReplicaCuts {
     this.leaderClock = leaderClock;
   }
 
-  /** The group's time, in milliseconds since 1970. */
+  /** Returns the group's replicated wall-clock time, in milliseconds since 1970. */
   public long groupMillis() {
     return leaderClock.millis();
   }
 
-  /** How far that is ahead of the voters' clocks. 0 on a follower, which hears too few of them. */
+  /**
+   * Returns how far the group's time is ahead of the voters' wall clocks. Returns 0 on a follower,
+   * which receives too few of their readings.
+   */
   public long timeAheadMillis() {
     return replica.leads() ? leaderClock.aheadMillis() : 0;
   }
 
   /**
-   * Keeps proposals back. A second hold does not prolong the first, so no write waits longer than
-   * one limit.
+   * Delays new proposals for at most {@code limitNanos}. A second hold does not extend the first,
+   * so no write waits longer than one limit.
    *
-   * @return empty unless this replica leads
+   * @return the end of the log, or empty if this replica is not the leader
    */
   public Optional<LogEnd> hold(long limitNanos) {
     if (!replica.leads()) {
@@ -94,7 +100,7 @@ public final class ReplicaCuts {
         .build();
   }
 
-  /** Proposes what was kept back. */
+  /** Proposes the delayed commands. */
   public void release() {
     if (requests.isHolding()) {
       requests.release().forEach(replica::take);
@@ -102,7 +108,10 @@ public final class ReplicaCuts {
     }
   }
 
-  /** Confirms what {@link #hold} has answered. Must be called before {@link #release}. */
+  /**
+   * Confirms a position that {@link #hold} returned, using a ReadIndex round. Must be called before
+   * {@link #release}.
+   */
   public CompletableFuture<Confirmation> confirm(LogEnd end) {
     if (!leadsIn(end) || confirming.size() >= MAX_CONFIRMING) {
       return refusal(end, Verdict.VERDICT_NOT_LEADER);
@@ -110,7 +119,8 @@ public final class ReplicaCuts {
     if (logEnd().getIndex() != end.getIndex()) {
       return refusal(end, Verdict.VERDICT_LOG_GREW);
     }
-    // Read before the round, whose heartbeats carry it to a quorum: no later leader is behind it.
+    // Read the time before the round, whose heartbeats carry it to a quorum, so that no later
+    // leader's clock is behind it.
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
     var hash = applyQueue.hashAt(end.getIndex());
@@ -140,7 +150,9 @@ public final class ReplicaCuts {
     return Confirmation.newBuilder().setGroup(end.getGroup()).setVerdict(verdict);
   }
 
-  /** A quorum has answered a read round, which may be that of a confirmation. */
+  /**
+   * Records that a quorum has acknowledged a ReadIndex round, which may belong to a confirmation.
+   */
   void readReady(long readId) {
     for (Confirming round : confirming) {
       round.quorumAnswered |= round.readId == readId;
@@ -154,7 +166,7 @@ public final class ReplicaCuts {
     }
   }
 
-  /** Answers the confirmations that are decided. */
+  /** Completes the confirmations that have succeeded or failed. */
   void advance() {
     if (!confirming.isEmpty()) {
       confirming.removeIf(this::decide);
@@ -174,7 +186,7 @@ public final class ReplicaCuts {
     return confirming.isEmpty() ? next : Math.min(next, confirming.getFirst().deadlineNanos);
   }
 
-  /** The replica ends. */
+  /** Fails the pending confirmations because the replica stops. */
   void close() {
     confirming.forEach(round -> round.done.complete(false));
     confirming.clear();

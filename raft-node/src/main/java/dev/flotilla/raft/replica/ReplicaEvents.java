@@ -10,7 +10,10 @@ import java.util.StringJoiner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs a replica's changes and adds them to the node's events. The loop's thread only. */
+/**
+ * Logs a replica's changes, such as those of role and membership, and adds them to the node's event
+ * history for operators. Confined to the node's event loop thread.
+ */
 final class ReplicaEvents {
   private static final Logger log = LoggerFactory.getLogger(Replica.class);
 
@@ -20,7 +23,10 @@ final class ReplicaEvents {
   private final String name;
   private final LogThrottle roles = new LogThrottle();
 
-  /** The last leader known since the process started, this replica included; 0 = none. */
+  /**
+   * The last known leader since the process started, which may be this node, or 0 if there was
+   * none.
+   */
   private int lastLeader;
 
   ReplicaEvents(NodeEvents events, String node, int group, String name) {
@@ -74,6 +80,9 @@ final class ReplicaEvents {
     }
   }
 
+  /**
+   * Reports a sender whose incarnation (random replica id) differs from the one in the membership.
+   */
   void unknownPeer(Effect.UnknownPeerHeard heard, long term) {
     String registered = Long.toHexString(heard.registered());
     String sender = Long.toHexString(heard.incarnation());
@@ -135,7 +144,10 @@ final class ReplicaEvents {
         name + " is made up of " + describe(changed.membership()));
   }
 
-  /** All members, learners marked; during a joint change, those of both configurations. */
+  /**
+   * Lists all members and marks the learners. A joint membership lists the members of both
+   * configurations.
+   */
   private static String describe(Membership membership) {
     StringJoiner words = new StringJoiner(" ");
     for (int node : membership.all()) {

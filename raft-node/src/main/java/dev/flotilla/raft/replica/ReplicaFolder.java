@@ -15,8 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's folder, {@code groups/g<id>}: {@code replica-a} and {@code replica-b} (two copies of
- * identity, term and vote), {@code state} and {@code snapshots}.
+ * The directory of one replica, {@code groups/g<id>}. The directory contains {@code replica-a} and
+ * {@code replica-b} (two copies of identity, term and vote), {@code state} and {@code snapshots}.
+ *
+ * <p>An incarnation is a replica's random id, which changes when the replica loses its data. The
+ * replica is then rejoining until its group has admitted the new incarnation.
  */
 public final class ReplicaFolder implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReplicaFolder.class);
@@ -34,8 +37,8 @@ public final class ReplicaFolder implements AutoCloseable {
   private final ReplicaFile file;
 
   /**
-   * Whether the identity is new since the folder was opened, so that no vote or acknowledgement was
-   * sent under it.
+   * Whether the identity is new since the directory was opened, so that no vote or acknowledgement
+   * was sent under it.
    */
   private boolean justCreated;
 
@@ -54,10 +57,10 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /**
-   * Opens the folder of an existing replica; empty when there is none.
+   * Opens the directory of an existing replica, or empty if there is none.
    *
    * @param name node and group, for log lines
-   * @param random draws new incarnations
+   * @param random generates new incarnations
    * @throws ReplicaDamagedException when term and vote are lost
    */
   public static Optional<ReplicaFolder> open(
@@ -83,7 +86,10 @@ public final class ReplicaFolder implements AutoCloseable {
     return folder;
   }
 
-  /** Deletes the folder of a replica that has promised nothing, if there is one. */
+  /**
+   * Deletes the replica's directory, if it exists. The replica must not have made any promise (a
+   * vote or an acknowledgement) that its group relies on.
+   */
   public static void delete(Disk disk, int group) throws IOException {
     disk.createDirectories(GROUPS);
     disk.deleteRecursively(path(group));
@@ -115,14 +121,15 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /**
-   * Whether it rejoins and has neither voted nor acknowledged entries yet. The stored flag alone
-   * does not tell: it is cleared only at the first start after the group has admitted the replica.
+   * Returns whether the replica is rejoining and has neither voted nor acknowledged entries yet.
+   * The stored flag is not sufficient, because it is cleared only at the first startup after the
+   * group has admitted the replica.
    */
   public boolean hasFreshRejoinIdentity() {
     return justCreated && isRejoining();
   }
 
-  /** Durable on return. */
+  /** Stores term and vote durably. */
   public void saveHardState(HardState hardState) throws IOException {
     file.saveHardState(hardState);
   }
@@ -146,7 +153,7 @@ public final class ReplicaFolder implements AutoCloseable {
     justCreated = true;
   }
 
-  /** The group has admitted this incarnation. */
+  /** Clears the rejoining flag, once the group has admitted this incarnation. */
   public void clearRejoining() throws IOException {
     file.clearRejoining();
   }
@@ -179,7 +186,8 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /**
-   * Makes the next start replace log, state and identity. Returns the failure that ends the node.
+   * Makes the next start replace log, state and identity. Returns the exception to throw, which
+   * stops the node.
    */
   StorageFailure markLogDiverged(long index) {
     IOException damage =
@@ -193,7 +201,7 @@ public final class ReplicaFolder implements AutoCloseable {
     return new StorageFailure("comparing the log of " + name, damage);
   }
 
-  /** Whether the log was found to differ from a quorum's before the last restart. */
+  /** Returns whether the log was found to differ from a quorum's before the last restart. */
   public boolean isLogDiverged() throws IOException {
     return disk.exists(path + DIVERGED_MARK);
   }
@@ -210,7 +218,8 @@ public final class ReplicaFolder implements AutoCloseable {
   }
 
   /**
-   * Replaces the damaged state by an empty folder. The last damaged state is kept for inspection.
+   * Replaces the damaged state by an empty directory. The last damaged state is kept for
+   * inspection.
    */
   public void quarantineState() throws IOException {
     if (disk.exists(state())) {

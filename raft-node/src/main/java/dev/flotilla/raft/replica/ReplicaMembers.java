@@ -4,13 +4,16 @@ import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.core.RaftCore;
 import java.util.SortedMap;
 
-/** The members of one replica's group. The loop's thread only. */
+/**
+ * Tracks the members of one replica's group, so that the node knows which peers to stay connected
+ * to. Confined to the node's event loop thread.
+ */
 public final class ReplicaMembers {
   private final NodeAddresses addresses;
   private final RaftCore core;
   private boolean membersChanged = true;
 
-  /** Index of the newest membership until it is applied; 0 for none. */
+  /** The index of the newest membership if it is not yet applied, and otherwise 0. */
   private long newIndex;
 
   ReplicaMembers(NodeAddresses addresses, RaftCore core) {
@@ -18,13 +21,16 @@ public final class ReplicaMembers {
     this.core = core;
   }
 
-  /** A new membership, at {@code index}, is in force. */
+  /** Records that the membership at {@code index} has taken effect. */
   void changed(long index) {
     membersChanged = true;
     newIndex = index;
   }
 
-  /** Once a membership is applied, and so committed, earlier ones no longer matter. */
+  /**
+   * Records the applied index. Once a membership is applied, and thus committed, the members of
+   * earlier ones no longer need connections.
+   */
   void applied(long index) {
     if (newIndex != 0 && index >= newIndex) {
       newIndex = 0;
@@ -32,20 +38,20 @@ public final class ReplicaMembers {
     }
   }
 
-  /** Whether {@link #contacts} may have changed since the last call. */
+  /** Returns whether {@link #contacts} may have changed since the last call. */
   public boolean takeChanged() {
     boolean changed = membersChanged;
     membersChanged = false;
     return changed;
   }
 
-  /** A node's advertised address; empty when unknown. */
+  /** Returns a node's advertised address, or empty if unknown. */
   String addressOf(int node) {
     Member member = core.contacts().get(node);
     return addresses.of(node, member == null ? "" : member.address());
   }
 
-  /** All nodes that this group needs connections to, this one included. */
+  /** Returns all nodes that this group needs connections to, this one included. */
   public SortedMap<Integer, Member> contacts() {
     return core.contacts();
   }

@@ -8,11 +8,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Puts one replica's messages into the node's outbox. The loop's thread only.
+ * Puts one replica's messages into the node's outbox, tagged with its incarnation (random replica
+ * id). Confined to the node's event loop thread.
  *
- * <p>Between sites, entries can hold a heartbeat up for seconds: the link may be thin, and TCP
- * needs eight round trips for the first large value. So a distant follower also gets some
- * heartbeats as {@linkplain Message#isPulse pulses}, on a connection of their own (H26).
+ * <p>Between data centres, entries can delay a heartbeat for seconds: the link may have little
+ * bandwidth, and TCP needs eight round trips for the first large value. So a follower in another
+ * data centre also gets copies of some heartbeats, called {@linkplain Message#isPulse pulses}, over
+ * a separate connection (hazard H26 in docs/internals/hazards.md).
  */
 final class ReplicaSender {
   private final ReplicaContext context;
@@ -22,10 +24,13 @@ final class ReplicaSender {
   private final LeaderClock leaderClock;
   private final GroupMetrics metrics;
 
-  /** By follower, the heartbeat that announced a pause, if nothing was sent to it since. */
+  /**
+   * The last message to each follower, if that was a heartbeat announcing that the idle group
+   * pauses its heartbeats.
+   */
   private final Map<Integer, Message.Heartbeat> pauses = new TreeMap<>();
 
-  /** The last round that was also sent as pulses, and when the next may be. */
+  /** The last heartbeat round that was also sent as pulses. */
   private long pulsedRound;
 
   private long nextPulseNanos = Long.MIN_VALUE;
@@ -66,7 +71,8 @@ final class ReplicaSender {
 
   private void pulseIfDue(Message.Heartbeat heartbeat) {
     if (context.nowNanos >= nextPulseNanos) {
-      // With the wait for the next heartbeat, at least two pulses fit into an election timeout.
+      // Even with the wait for the next heartbeat, at least two pulses fit into an election
+      // timeout.
       nextPulseNanos = context.nowNanos + context.options.raft().electionTimeoutMinNanos() / 4;
       pulsedRound = heartbeat.round();
     }
@@ -76,9 +82,10 @@ final class ReplicaSender {
   }
 
   /**
-   * The leader stops while its node runs on, whose keep-alives would stand in for it until the
-   * pause is over (H55). So it repeats its last heartbeats without the announcement. That needs no
-   * core, and promises nothing new.
+   * Cancels an announced heartbeat pause, because this leader stops while its node keeps running.
+   * Otherwise the followers would treat the node's keep-alives as signs of a live leader until the
+   * pause ends (hazard H55). The last heartbeats are resent without the announcement, which does
+   * not need the Raft core and promises nothing new.
    */
   void endPause() {
     for (Message.Heartbeat last : List.copyOf(pauses.values())) {

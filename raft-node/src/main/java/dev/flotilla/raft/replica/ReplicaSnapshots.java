@@ -9,8 +9,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica's snapshots for followers. At most one is created at a time, and every follower that
- * needs one meanwhile gets that one. The core decides when to retry after a failure.
+ * Coordinates the creation of the snapshots that a leader sends to lagging followers. At most one
+ * is created at a time, and every follower that needs one meanwhile gets that one. The Raft core
+ * decides when to retry after a failure.
  */
 final class ReplicaSnapshots {
   private final ReplicaContext context;
@@ -20,7 +21,7 @@ final class ReplicaSnapshots {
   /** Peers that wait for the snapshot being created. */
   private final TreeSet<Integer> waiting = new TreeSet<>();
 
-  /** The folder of the snapshot being created; null = none is. */
+  /** The directory of the snapshot being created, or null if there is none. */
   private @Nullable String pendingFolder;
 
   private long lastBytes;
@@ -31,7 +32,7 @@ final class ReplicaSnapshots {
     this.metrics = metrics;
   }
 
-  /** A peer needs a snapshot at {@code minIndex} or later. */
+  /** Arranges for a peer to be sent a snapshot at {@code minIndex} or later. */
   void needed(int peer, long term, long minIndex) {
     if (pendingFolder != null) {
       waiting.add(peer);
@@ -40,7 +41,10 @@ final class ReplicaSnapshots {
     }
   }
 
-  /** No stored snapshot is new enough. */
+  /**
+   * Requests a checkpoint from the state machine because no stored snapshot is new enough, unless
+   * one is already being created.
+   */
   void checkpointWanted(int peer, String staging) {
     waiting.add(peer);
     if (pendingFolder != null) {
@@ -65,12 +69,12 @@ final class ReplicaSnapshots {
     waiting.clear();
   }
 
-  /** The size of the last snapshot that this replica has created; 0 = none. */
+  /** Returns the size of the last snapshot that this replica created, or 0 if there was none. */
   long lastBytes() {
     return lastBytes;
   }
 
-  /** Returns the peers that do not get a snapshot now. */
+  /** Discards the failed snapshot, and returns the peers that were waiting for it. */
   List<Integer> failed() {
     if (pendingFolder != null) {
       context.snapshots.discard(pendingFolder);
@@ -82,7 +86,7 @@ final class ReplicaSnapshots {
     return peers;
   }
 
-  /** Only a leader sends snapshots. */
+  /** Forgets the waiting peers, because only a leader sends snapshots. */
   void leadershipLost() {
     waiting.clear();
   }

@@ -15,13 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica's leadership transfers: their target, and completion callbacks. The loop's thread
- * only.
+ * Starts one replica's leadership transfers, chooses their targets, and calls their completion
+ * callbacks. Confined to the node's event loop thread.
  */
 public final class ReplicaTransfers {
   private static final Logger log = LoggerFactory.getLogger(ReplicaTransfers.class);
 
-  /** Gives the other members time to report their disks, which may be full too. */
+  /**
+   * The delay before a leader with a full disk transfers leadership. The other members need this
+   * time to report their disks, which may be full too.
+   */
   private static final long DISK_FULL_PAUSE_NANOS = 2_000_000_000L;
 
   /** Maximum lag in entries for a follower to count as caught up under load. */
@@ -42,7 +45,9 @@ public final class ReplicaTransfers {
     this.replica = replica;
   }
 
-  /** Starts a transfer, or waits for the one in progress. Target 0 is the best follower. */
+  /**
+   * Starts a transfer, or waits for the one in progress. A target of 0 selects the best follower.
+   */
   public void start(int target, Consumer<TransferEnded> waiter) {
     CoreStatus status = replica.status();
     askedNanos = OptionalLong.of(context.nowNanos);
@@ -52,12 +57,15 @@ public final class ReplicaTransfers {
     }
   }
 
-  /** The time since a transfer was last asked for, so that balancing does not undo it at once. */
+  /**
+   * Returns the time since a transfer was last requested, so that leader balancing does not undo it
+   * immediately.
+   */
   public OptionalLong sinceAskedNanos() {
     return since(askedNanos);
   }
 
-  /** The time since this replica last lost its leadership without a transfer. */
+  /** Returns the time since this replica last lost its leadership without a transfer. */
   public OptionalLong sinceDeposedNanos() {
     return since(deposedNanos);
   }
@@ -72,7 +80,9 @@ public final class ReplicaTransfers {
     }
   }
 
-  /** Calls every waiter once. One that is added during the calls waits for the next transfer. */
+  /**
+   * Calls every waiter once. A waiter that is added during the calls waits for the next transfer.
+   */
   void ended(TransferEnded ended) {
     List<Consumer<TransferEnded>> all = List.copyOf(waiting);
     waiting.clear();
@@ -107,8 +117,8 @@ public final class ReplicaTransfers {
   }
 
   /**
-   * Prefers a caught-up follower with a warmed-up JVM over one that has just started, and of those
-   * the nearest. 0 leaves the choice to the core.
+   * Chooses the nearest of the caught-up followers with a warmed-up JVM, if another follower has
+   * only just started. Otherwise returns 0, which leaves the choice to the Raft core.
    */
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =

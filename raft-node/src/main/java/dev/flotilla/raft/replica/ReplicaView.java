@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of one replica, for invariant checks between two passes. Valid until the next pass,
- * because entries are read from the replica itself.
+ * A view of one replica, for invariant checks between two iterations of the node's event loop.
+ * Valid until the next iteration, because entries are read from the replica itself.
  *
  * @param failure why the replica stopped; null while it runs
  */
@@ -16,7 +16,7 @@ public record ReplicaView(CoreStatus status, @Nullable String failure, Log log) 
   /** The replica's log, including entries that are not durable yet. */
   @FunctionalInterface
   public interface Log {
-    /** Entries {@code from..to}, both inclusive and above the base. */
+    /** Returns the entries {@code from..to}, inclusive, which must not have been compacted. */
     List<Entry> entries(long from, long to);
   }
 }

@@ -23,21 +23,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The states on which a node founds groups. A seed is a folder with the file {@code SEED} and a
- * checkpoint in {@code files}. Its name tells how far it has come, so each step is one rename:
+ * Stores seeds: the initial states from which a node bootstraps groups, as in a restore. A seed is
+ * a directory with the metadata file {@code SEED} and a state machine checkpoint in {@code files}.
+ * The directory's suffix records its stage, so each transition is one atomic rename:
  *
  * <pre>
- * seeds/g7.incoming   is being received; deleted by the next start
- * seeds/g7.sealed     is complete and durable
- * seeds/g7.founding   replaces the group's replica whenever that is opened
- * seeds/g7.founded    has become the replica; only SEED stays, until the operator's command ends
+ * seeds/g7.incoming   being received; deleted at the next startup
+ * seeds/g7.sealed     complete and durable
+ * seeds/g7.founding   committed for bootstrap; replaces the group's replica whenever that opens
+ * seeds/g7.founded    bootstrap finished; only SEED remains, until the operator's command ends
  * </pre>
  *
- * <p>A replica sends no message while its seed is {@code founding}. So after a crash it is made
- * again from the start, and forgets no vote (H50).
+ * <p>A replica sends no message until its bootstrap has finished. So after a crash it can be
+ * recreated from the seed without forgetting a vote (hazard H50 in docs/internals/hazards.md).
  *
- * <p>An instance receives seeds, on one thread. It throws {@link IllegalArgumentException} for a
- * request that is invalid, or is not for the current seed.
+ * <p>An instance receives seeds, and is confined to one thread. Its methods throw {@link
+ * IllegalArgumentException} for a request that is invalid or does not refer to the current seed.
  */
 public final class Seeds {
   private static final String FOLDER = "seeds";
@@ -49,10 +50,13 @@ public final class Seeds {
   private static final String FILES = "/files";
   private static final int MAX_RECORD_BYTES = 8 << 20;
 
-  /** Leaves room for more entries and elections than any group has. */
+  /**
+   * The maximum index and term of a seed, which leaves headroom for any realistic number of entries
+   * and elections.
+   */
   private static final long MAX_POSITION = 1L << 62;
 
-  /** What the log and the engine need besides the seed. */
+  /** The free space that the log and the storage engine need in addition to the seed. */
   private static final long SPARE_BYTES = 64 << 20;
 
   private final Disk disk;
@@ -110,11 +114,14 @@ public final class Seeds {
     }
   }
 
-  /** Checks the received files. Durable on return. After a failure the seed must be sent again. */
+  /**
+   * Verifies the received files, and durably marks the seed as complete. After a failure the seed
+   * must be sent again.
+   */
   public void seal(SeedId id) throws IOException {
     Seed seed = incoming(id);
     int group = seed.getGroup();
-    incoming.remove(group); // a failed sync is not retried (H32)
+    incoming.remove(group); // a failed sync is not retried (hazard H32)
     String folder = path(group, INCOMING);
     for (SnapshotFile file : seed.getFilesList()) {
       require(
@@ -130,7 +137,10 @@ public final class Seeds {
     rename(disk, group, INCOMING, SEALED);
   }
 
-  /** Deletes a seed that is not being founded, or the record of one that was. */
+  /**
+   * Deletes a sealed seed or the metadata of a finished bootstrap, but never a seed whose bootstrap
+   * is in progress.
+   */
   public void discard(SeedId id) throws IOException {
     for (String stage : new String[] {SEALED, FOUNDED}) {
       if (read(disk, id.getGroup(), stage).filter(seed -> is(seed, id)).isPresent()) {
@@ -139,11 +149,11 @@ public final class Seeds {
     }
   }
 
-  /** A seed that is being founded counts as sealed. */
+  /** Lists the seeds. A seed whose bootstrap is in progress is listed as sealed. */
   public SeedList list() throws IOException {
     SeedList.Builder list = SeedList.newBuilder();
     for (int group : groups(disk, "\\.[a-z]+")) {
-      // In the order of the renames, so that one which happens meanwhile hides nothing.
+      // Read the stages in the order of the renames, so that a concurrent rename hides no seed.
       Optional<Seed> sealed = read(disk, group, SEALED);
       (sealed.isPresent() ? sealed : read(disk, group, FOUNDING)).ifPresent(list::addSealed);
       read(disk, group, FOUNDED).ifPresent(list::addFounded);
@@ -174,9 +184,9 @@ public final class Seeds {
     }
   }
 
-  // ---------------------------------------------------------------- founding
+  // ---------------------------------------------------------------- bootstrapping
 
-  /** Decides that the sealed seed replaces the group's replica. Durable on return. */
+  /** Commits durably to replacing the group's replica with the sealed seed. */
   public static void decide(Disk disk, int group) throws IOException {
     if (disk.exists(path(group, FOUNDING))) {
       disk.syncDirectory(FOLDER);
@@ -187,12 +197,15 @@ public final class Seeds {
     }
   }
 
-  /** The groups whose replicas must be made from their seeds. */
+  /** Returns the groups whose replicas must be created from their seeds. */
   public static SortedSet<Integer> decided(Disk disk) throws IOException {
     return groups(disk, Pattern.quote(FOUNDING));
   }
 
-  /** Where the log begins, if the group's replica must be made from its seed. */
+  /**
+   * Returns the position after which the log begins, if the group's replica must be created from
+   * its seed.
+   */
   public static Optional<SnapshotMeta> decidedBase(Disk disk, int group) throws IOException {
     if (!disk.exists(path(group, FOUNDING))) {
       return Optional.empty();
@@ -206,12 +219,15 @@ public final class Seeds {
     return Optional.of(SnapshotMeta.first(seed.getIndex(), seed.getTerm(), voters));
   }
 
-  /** The checkpoint of a decided seed. */
+  /** Returns the path of a committed seed's checkpoint. */
   public static String checkpoint(int group) {
     return path(group, FOUNDING) + FILES;
   }
 
-  /** The replica is durable, and may send messages on return. Does nothing without a seed. */
+  /**
+   * Marks the bootstrap as finished, once the replica is durable. The replica may send messages
+   * afterwards. Does nothing if the group has no committed seed.
+   */
   public static void finish(Disk disk, int group) throws IOException {
     if (disk.exists(path(group, FOUNDING))) {
       rename(disk, group, FOUNDING, FOUNDED);
@@ -224,7 +240,7 @@ public final class Seeds {
     if (!disk.exists(FOLDER)) {
       return;
     }
-    // A replica must not send messages while the end of its founding could still be undone.
+    // A replica must not send messages while the end of its bootstrap could still be undone.
     disk.syncDirectory(FOLDER);
     for (int group : groups(disk, Pattern.quote(INCOMING))) {
       disk.deleteRecursively(path(group, INCOMING));
@@ -234,7 +250,7 @@ public final class Seeds {
     }
   }
 
-  // ---------------------------------------------------------------- folders
+  // ---------------------------------------------------------------- directories
 
   private static String path(int group, String stage) {
     return FOLDER + "/g" + group + stage;
@@ -245,7 +261,9 @@ public final class Seeds {
     disk.syncDirectory(FOLDER);
   }
 
-  /** Renames first, so that a crash leaves no partial seed under a valid name. */
+  /**
+   * Deletes a seed, renaming it first so that a crash leaves no partial seed under a valid name.
+   */
   private static void delete(Disk disk, int group, String stage) throws IOException {
     if (disk.exists(path(group, stage))) {
       disk.deleteRecursively(path(group, INCOMING));
@@ -254,7 +272,7 @@ public final class Seeds {
     }
   }
 
-  /** Empty when it is missing or damaged. */
+  /** Reads a seed's metadata, or returns empty if it is missing or damaged. */
   private static Optional<Seed> read(Disk disk, int group, String stage) throws IOException {
     String path = path(group, stage) + RECORD;
     if (!disk.exists(path)) {

@@ -1,6 +1,9 @@
 package dev.flotilla.raft.replica;
 
-/** The node's disk failed or is damaged: the node must stop (H32). */
+/**
+ * Thrown when the node's disk has failed or is damaged. The node must stop, because a failed fsync
+ * cannot be retried safely (hazard H32 in docs/internals/hazards.md).
+ */
 public final class StorageFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

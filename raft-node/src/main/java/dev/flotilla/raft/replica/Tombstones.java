@@ -9,12 +9,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The marker files of deleted replicas, beside the groups' folders.
+ * The marker files of deleted replicas, beside the groups' directories.
  *
- * <p>A deletion writes {@code groups/g<id>.deleting}, then the log's REMOVE record, then deletes
- * the folder. After a crash, the next start finds the marker and repeats the other steps. At the
- * end the marker becomes {@code groups/g<id>.deleted} and stays: a node that has had a replica of a
- * group may join it again, but never founds it again (H50).
+ * <p>A deletion writes {@code groups/g<id>.deleting}, then the write-ahead log's REMOVE record,
+ * then deletes the directory. After a crash, the next start finds the marker and repeats the other
+ * steps. At the end the marker becomes {@code groups/g<id>.deleted} and stays: a node that has had
+ * a replica of a group may join it again, but never bootstraps it again (hazard H50 in
+ * docs/internals/hazards.md).
  */
 public final class Tombstones {
   private static final String DELETING = ".deleting";
@@ -22,7 +23,7 @@ public final class Tombstones {
 
   private Tombstones() {}
 
-  /** Decides the deletion; durable on return. */
+  /** Commits durably to the deletion by writing the marker. */
   public static void begin(Disk disk, int group) throws IOException {
     disk.createDirectories(ReplicaFolder.GROUPS);
     DiskFiles.createMarker(disk, ReplicaFolder.path(group) + DELETING);
@@ -30,7 +31,7 @@ public final class Tombstones {
     disk.syncDirectory(ReplicaFolder.GROUPS);
   }
 
-  /** Deletes the group's folder. Its removal from the log must be durable. */
+  /** Deletes the group's directory. The group's removal from the log must already be durable. */
   public static void finish(Disk disk, int group) throws IOException {
     String folder = ReplicaFolder.path(group);
     disk.deleteRecursively(folder);
@@ -39,18 +40,18 @@ public final class Tombstones {
     disk.syncDirectory(ReplicaFolder.GROUPS);
   }
 
-  /** Whether this node has ever deleted a replica of the group, or has begun to. */
+  /** Returns whether this node has ever deleted a replica of the group, or has begun to. */
   public static boolean exists(Disk disk, int group) throws IOException {
     String folder = ReplicaFolder.path(group);
     return disk.exists(folder + DELETED) || disk.exists(folder + DELETING);
   }
 
-  /** The groups whose deletion a crash has interrupted. */
+  /** Returns the groups whose deletion a crash has interrupted. */
   public static SortedSet<Integer> unfinished(Disk disk) throws IOException {
     return groups(disk, DELETING);
   }
 
-  /** The groups that have a folder and are not being deleted. */
+  /** Returns the groups that have a directory and are not being deleted. */
   public static SortedSet<Integer> survivors(Disk disk) throws IOException {
     SortedSet<Integer> groups = groups(disk, "");
     groups.removeAll(unfinished(disk));

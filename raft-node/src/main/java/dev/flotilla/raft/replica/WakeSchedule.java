@@ -5,14 +5,15 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Decides when a leader proposes the command that its state machine waits for. There is one at a
- * time: the next follows only after the state machine has applied the last one and reported its
- * next wake-up.
+ * Decides when a leader proposes a wake-up: a command that the state machine has scheduled for
+ * itself ({@link Wake}), such as one that removes expired keys. Only one is in flight at a time;
+ * the next follows after the state machine has applied the previous one and reported its next
+ * wake-up.
  */
 final class WakeSchedule {
   /**
-   * Group time and monotonic clock may drift apart, so a distant wake-up is checked again at this
-   * interval.
+   * The interval at which a far-off wake-up is rechecked, because the group's replicated wall clock
+   * and the monotonic clock may drift apart.
    */
   private static final long RECHECK_NANOS = 1_000_000_000L;
 
@@ -32,7 +33,7 @@ final class WakeSchedule {
 
   private Optional<Wake> wanted = Optional.empty();
 
-  /** Index of the proposed command; 0 when none is in flight. */
+  /** Index of the proposed command, or 0 if none is in flight. */
   private long proposedIndex;
 
   private long proposedNanos;
@@ -56,7 +57,7 @@ final class WakeSchedule {
     notBeforeNanos = Long.MIN_VALUE;
   }
 
-  /** The command to propose now, if one is due. */
+  /** Returns the command to propose now, if one is due. */
   Optional<byte[]> due(long nowNanos, long stampMillis) {
     if (wanted.isEmpty() || proposedIndex != 0 || nowNanos < notBeforeNanos) {
       return Optional.empty();
@@ -75,7 +76,7 @@ final class WakeSchedule {
     clientsWaited = true;
   }
 
-  /** The proposal was refused: retry after a pause. */
+  /** Delays the next attempt after the proposal was refused. */
   void refused(long nowNanos) {
     notBeforeNanos = nowNanos + REPEAT_NANOS;
   }

@@ -5,12 +5,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The wall clocks of this node and its peers. Each batch of messages carries the sender's. Between
- * batches, a reading advances with this node's monotonic clock, so a jump of this node's wall clock
- * affects no other reading. The loop's thread only.
+ * The wall clocks of this node and its peers. Each batch of messages carries the sender's
+ * wall-clock time. Between batches, a reading advances with this node's monotonic clock, so a jump
+ * of this node's wall clock affects no other reading. Confined to the node's event loop thread.
  */
 final class WallClocks {
-  /** No recent reading. Smaller than every time. */
+  /** The result if there is no recent reading. This value is smaller than any valid time. */
   static final long UNKNOWN = Long.MIN_VALUE;
 
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -32,7 +32,7 @@ final class WallClocks {
     readings.put(node, new Reading(wallMillis, nowNanos));
   }
 
-  /** A node's current wall clock, behind by the network delay. */
+  /** Returns an estimate of a node's current wall-clock time, which lags by the network delay. */
   long millis(int node) {
     if (node == self) {
       return clock.wallMillis();

@@ -1,19 +1,21 @@
 /**
- * One group's replica on this node. {@link dev.flotilla.raft.replica.Replica} steps the core and
- * carries out its effects; the other classes handle client requests, members, leadership transfers,
- * snapshots and compaction. All of it runs on the loop's thread.
+ * The Raft replica runtime, which connects the I/O-free consensus core of one group to the node's
+ * log, network and state machine. {@link dev.flotilla.raft.replica.Replica} feeds inputs to the
+ * core and carries out its effects; the other classes handle client requests, members, leadership
+ * transfers, snapshots and compaction. This code runs on the node's event loop thread.
  *
- * <h2>Who is a member</h2>
+ * <h2>Membership</h2>
  *
- * A group's log registers each replica by its incarnation (H50).
+ * Unlike in textbook Raft, a group's log identifies each replica by its incarnation, a random id
+ * that changes after data loss (hazard H50 in docs/internals/hazards.md).
  *
  * <ul>
- *   <li>The first election of a group in the cluster file needs all voters and {@code flotilla
- *       init}, because an empty disk may be a lost one.
- *   <li>The order to found a later group names its founders by their incarnations, so it needs no
- *       {@code init}, and a wiped node cannot found the group a second time.
- *   <li>Messages from non-members are accepted only while there is no leader. Their commit index,
- *       snapshot and time do not count until the log names the sender.
+ *   <li>The first election of a group that is listed in the cluster's configuration file needs all
+ *       voters and {@code flotilla init}, because an empty disk may mean that data was lost.
+ *   <li>The instruction to bootstrap a later group names the initial members by their incarnations.
+ *       So it needs no {@code init}, and a wiped node cannot bootstrap the group a second time.
+ *   <li>Messages from non-members are accepted only while there is no leader. The sender's commit
+ *       index, snapshot and time do not count until the log lists it as a member.
  * </ul>
  *
  * <p>On a full disk, committed entries wait for space, and votes use reserved space.

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client request inside the node. One thread at a time uses it: the transport's, the loop, then
- * the applier.
+ * A client request inside the node. One thread at a time uses a call: first a transport thread,
+ * then the node's event loop, then the state machine's thread.
  *
  * <p>{@link #answer} sends the first reply and drops later ones, so every request is answered
- * exactly once (H31). Code that applies, refuses or expires a request needs no knowledge of the
- * other paths.
+ * exactly once (hazard H31 in docs/internals/hazards.md). Code that applies, refuses or expires a
+ * request needs no knowledge of the other paths.
  */
 public final class ClientCall {
   private final ClientChannel channel;
@@ -41,12 +41,17 @@ public final class ClientCall {
     LEASE_QUERY,
     /** A query answered from the state this replica has. */
     STALE_QUERY,
-    /** A query whose client confirms the leader itself. It never reaches the loop. */
+    /**
+     * A query that is part of a ReadIndex-style quorum check, which the client performs itself.
+     * Such a query bypasses the event loop.
+     */
     ROLL_CALL
   }
 
   /**
-   * @param minIndex a stale query is answered from a state that has applied this index
+   * Creates a call.
+   *
+   * @param minIndex the index that must be applied before a stale query is answered
    */
   public ClientCall(
       ClientChannel channel,
@@ -78,7 +83,10 @@ public final class ClientCall {
     return kind;
   }
 
-  /** Marks a request of the control plane; see {@link CommandFrame#encodeOwn}. */
+  /**
+   * Marks this call as an internal request of the control plane, which may be privileged; see
+   * {@link CommandFrame#encodeOwn}.
+   */
   public void markOwn() {
     own = true;
   }
@@ -95,7 +103,7 @@ public final class ClientCall {
     return minIndex;
   }
 
-  /** When the request times out, on the monotonic clock. */
+  /** Returns when the request times out, on the monotonic clock. */
   public long deadlineNanos() {
     return deadlineNanos;
   }
@@ -124,7 +132,7 @@ public final class ClientCall {
     return nextNanos;
   }
 
-  /** The command or query, before it is taken. */
+  /** Returns the command or query. Must not be called after {@link #takeBody}. */
   public ByteString body() {
     return Objects.requireNonNull(body);
   }
@@ -140,8 +148,8 @@ public final class ClientCall {
   }
 
   /**
-   * Counts this request against its group's share until it is answered; false when the limit is
-   * reached.
+   * Counts this request against its group's in-flight limit until it is answered. Returns false if
+   * the limit is reached.
    */
   public boolean enter(InflightLimit.Share limit) {
     if (!limit.tryAdd(bytes)) {
@@ -151,17 +159,21 @@ public final class ClientCall {
     return true;
   }
 
-  /** Sets fields that its reply gets, unless that is a refusal. */
+  /** Sets fields to merge into the reply if the request succeeds. */
   public void prepare(Reply fields) {
     prepared = fields;
   }
 
-  /** What the state machine answers to this query. It takes the body. */
+  /**
+   * Runs this query on the state machine, which consumes the body, and returns the result.
+   *
+   * @param groupMillis the group's replicated wall-clock time
+   */
   public byte[] ask(StateMachine machine, long groupMillis) {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
       if (prepared != null && prepared.getGroupMillis() < machine.clockMillis()) {
-        // Later entries were applied while it waited.
+        // Later entries were applied while this call waited.
         prepared = prepared.toBuilder().setGroupMillis(machine.clockMillis()).build();
       }
       return machine.rollCall(query);

@@ -10,10 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The payload of a command entry: a count, then the length and bytes of each command. Numbers are
- * unsigned LEB128. All commands of one pass for one group share an entry, so consensus costs once
- * per pass, not once per command. A frame that begins with 0 instead of a count holds one command
- * of the state machine itself.
+ * Encodes a batch of commands as the payload of one Raft entry: a count, then the length and bytes
+ * of each command. Numbers are unsigned LEB128. A group's commands of one event-loop iteration
+ * share an entry, which amortizes the cost of consensus. A frame that begins with 0 instead of a
+ * count holds one internal command, which comes from the state machine or the control plane instead
+ * of a client.
  */
 public final class CommandFrame {
   /** Maximum framing overhead per command. */
@@ -23,19 +24,17 @@ public final class CommandFrame {
 
   private CommandFrame() {}
 
-  /** A frame with the state machine's own command. */
+  /** Encodes one internal command. */
   public static byte[] encodeOwn(byte[] command) {
     return encode(OWN, List.of(UnsafeByteOperations.unsafeWrap(command)));
   }
 
-  /** Whether clients sent the commands of a valid frame. */
+  /** Returns whether clients sent the commands of a valid frame. */
   public static boolean isFromClients(byte[] frame) {
     return frame[0] != OWN;
   }
 
-  /**
-   * @param commands of clients, at least one
-   */
+  /** Encodes one or more client commands. */
   public static byte[] encode(List<ByteString> commands) {
     return encode(commands.size(), commands);
   }
@@ -59,6 +58,8 @@ public final class CommandFrame {
   }
 
   /**
+   * Decodes the commands of a frame.
+   *
    * @throws IllegalArgumentException when the bytes are not a valid frame
    */
   public static List<byte[]> decode(byte[] frame) {

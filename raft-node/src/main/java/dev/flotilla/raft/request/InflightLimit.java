@@ -4,22 +4,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A node's limit on requests, from arrival to reply, wherever they wait. Thread-safe.
+ * Applies backpressure by limiting a node's requests between arrival and reply, wherever they wait.
+ * Thread-safe.
  *
- * <p>It counts bytes. A request counts at least {@code maxBytes / maxRequests}, which also limits
- * their number. The node holds twice {@code maxBytes}, and a group may hold as much as remains
- * free. One group without a quorum thus gets {@code maxBytes}, two get two thirds of that each, and
- * the others still find room (H52).
+ * <p>The limit is in bytes. A request counts as at least {@code maxBytes / maxRequests}, which also
+ * limits the number of requests. The node's capacity is twice {@code maxBytes}, and a group may use
+ * as much as remains free. One group that is stuck without a quorum thus takes {@code maxBytes},
+ * two take two thirds of that each, and capacity remains for the other groups (hazard H52 in
+ * docs/internals/hazards.md).
  */
 public final class InflightLimit {
   private final long nodeBytes;
   private final long minRequestBytes;
   private final AtomicLong heldBytes = new AtomicLong();
 
-  /**
-   * @param maxRequests of one group
-   * @param maxBytes of one group
-   */
+  /** Creates a limit from the maximum number and total size of a single group's requests. */
   public InflightLimit(int maxRequests, long maxBytes) {
     this.nodeBytes = Math.multiplyExact(2, maxBytes);
     this.minRequestBytes = Math.max(1, maxBytes / maxRequests);
@@ -30,10 +29,13 @@ public final class InflightLimit {
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
 
-    /** Counts first and checks afterwards, so that concurrent callers cannot exceed the limit. */
+    /**
+     * Admits a request if it fits. The request is counted before the check, so that concurrent
+     * callers cannot exceed the limit.
+     */
     boolean tryAdd(int size) {
       long cost = Math.max(size, minRequestBytes);
-      // An idle group always takes one request, so that no other groups can stop it.
+      // An idle group always admits one request, so that other groups cannot starve it.
       boolean idle = requests.getAndIncrement() == 0;
       long held = bytes.addAndGet(cost);
       long free = nodeBytes - heldBytes.addAndGet(cost);

@@ -10,23 +10,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that this leader has proposed and whose outcome is open, by log index.
+ * The client commands that this leader has proposed and whose outcome is not yet known, by log
+ * index.
  *
  * <p>Invariant: {@code accepted} ascends by index, because a leader only appends.
  */
 public final class PendingProposals {
 
-  /** One entry's commands, in the order of its frame. */
+  /** The commands of one log entry, in the order of its payload. */
   public record Proposal(long index, long term, List<ClientCall> calls, long proposedNanos) {}
 
   private record Submitted(List<ClientCall> calls, long submittedNanos) {}
 
-  /** Passed to the core, which accepts or refuses within the same step. */
+  /**
+   * The proposals passed to the Raft core, by id. The core accepts or refuses each synchronously.
+   */
   private final Map<Long, Submitted> submitted = new LinkedHashMap<>();
 
   private final ArrayDeque<Proposal> accepted = new ArrayDeque<>();
 
-  /** No open command has an earlier deadline. */
+  /** A lower bound on the deadlines of the pending commands. */
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
   public void ask(long proposalId, List<ClientCall> calls, long nowNanos) {
@@ -50,7 +53,10 @@ public final class PendingProposals {
     return proposal == null ? List.of() : proposal.calls();
   }
 
-  /** Removes the proposal of this committed entry; null if it was made on another node. */
+  /**
+   * Removes and returns the proposal of a committed entry, or returns null if another node proposed
+   * it.
+   */
   public @Nullable Proposal takeAt(long index, long term) {
     Proposal head = accepted.peek();
     if (head == null || head.index() != index || head.term() != term) {

@@ -6,20 +6,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Queries that wait for a quorum round, by read id. */
+/** The queries that are waiting for a quorum to confirm the leader (ReadIndex), by read id. */
 public final class PendingReads {
   private static final Batch NONE = new Batch(List.of(), 0);
 
   /**
    * Queries that are answered together.
    *
-   * @param groupMillis the time that expiry times are compared with
+   * @param groupMillis the group's replicated wall-clock time, against which expiry times are
+   *     checked
    */
   public record Batch(List<ClientCall> calls, long groupMillis) {}
 
   private final Map<Long, Batch> waiting = new LinkedHashMap<>();
 
-  /** No waiting query has an earlier deadline. */
+  /** A lower bound on the deadlines of the waiting queries. */
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
   public void ask(long readId, List<ClientCall> calls, long groupMillis) {
@@ -29,7 +30,7 @@ public final class PendingReads {
     }
   }
 
-  /** Removes a batch; empty when it was removed before. */
+  /** Removes and returns a batch, or returns an empty batch if it was already removed. */
   public Batch take(long readId) {
     Batch batch = waiting.remove(readId);
     return batch == null ? NONE : batch;

@@ -9,11 +9,17 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the client channels answered in one pass, and flushes each once at its end. */
+/**
+ * Sends replies to clients and remembers their channels, so that each channel is flushed only once,
+ * at the end of an event-loop iteration.
+ */
 public final class ReplyOutbox {
   private final Set<ClientChannel> touched = new LinkedHashSet<>();
 
-  /** The channel answered last: consecutive replies often go to the same client. */
+  /**
+   * The channel of the previous reply, cached because consecutive replies often go to the same
+   * client.
+   */
   private @Nullable ClientChannel last;
 
   public boolean answer(ClientCall call, Reply.Builder reply) {
@@ -45,7 +51,7 @@ public final class ReplyOutbox {
     return touched.isEmpty();
   }
 
-  /** Leaves it to the other outbox to flush what was answered here. */
+  /** Hands the unflushed channels over to another outbox. */
   public void moveTo(ReplyOutbox other) {
     if (!touched.isEmpty()) {
       other.touched.addAll(touched);

@@ -1,4 +1,7 @@
-/** A client's request inside a node. Every request gets exactly one reply (H31). */
+/**
+ * Request tracking and backpressure: the state of a client's request inside a node, from arrival to
+ * reply. Every request gets exactly one reply (hazard H31 in docs/internals/hazards.md).
+ */
 @NullMarked
 package dev.flotilla.raft.request;
 

@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Names, sizes and checksums of a checkpoint's files. */
+/**
+ * Computes and validates the names, sizes and checksums of the files in a state machine's
+ * checkpoint.
+ */
 public final class CheckpointFiles {
   private CheckpointFiles() {}
 
@@ -18,7 +21,10 @@ public final class CheckpointFiles {
     }
   }
 
-  /** Also syncs the file, because its writer may not have done so (H39). */
+  /**
+   * Syncs a file, because its writer may not have done so (hazard H39 in
+   * docs/internals/hazards.md), and returns its name, size and checksum.
+   */
   public static SnapshotFile syncAndDescribe(Disk disk, String directory, String name)
       throws IOException {
     try (DiskFile file = disk.open(directory + "/" + name, Disk.OpenMode.READ)) {
@@ -33,7 +39,10 @@ public final class CheckpointFiles {
     return reader.describe(name);
   }
 
-  /** Why a list from another process cannot become files; empty when it can. */
+  /**
+   * Returns the reason why a file list from another process is invalid, or empty if the files can
+   * safely be created.
+   */
   public static Optional<String> validationError(List<SnapshotFile> files) {
     return ManifestFile.fileListError(SnapshotManifest.newBuilder().addAllFiles(files).build());
   }

@@ -18,6 +18,8 @@ final class ChecksumReader {
   private boolean finished;
 
   /**
+   * Creates a reader at the start of the file.
+   *
    * @param rewriting whether to write every byte back, so that the next sync covers it
    */
   ChecksumReader(DiskFile file, boolean rewriting) {

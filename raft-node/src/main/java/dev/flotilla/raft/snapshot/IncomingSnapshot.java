@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * The files of a snapshot being received, filled in the order of the manifest. After a restart, the
  * transfer continues after the existing bytes. A power loss may have damaged them, so a file counts
  * only once its checksum matches. After a failed sync, the kernel's cache may hold bytes that are
- * marked clean but never reached the disk (H32), so existing bytes are written again before the
- * sync.
+ * marked clean but never reached the disk (hazard H32 in docs/internals/hazards.md), so existing
+ * bytes are written again before the sync.
  */
 final class IncomingSnapshot implements AutoCloseable {
 
-  /** After this many checksum failures, the sender's file must be damaged. */
+  /** The number of checksum failures after which the sender's file is assumed to be damaged. */
   private static final int MAX_ATTEMPTS = 3;
 
   private final Disk disk;
@@ -76,7 +76,10 @@ final class IncomingSnapshot implements AutoCloseable {
     return Arrays.stream(sizes).sum();
   }
 
-  /** The first missing byte. It moves back when a file turns out to be damaged. */
+  /**
+   * Returns the position of the first missing byte. The position moves back when a file turns out
+   * to be damaged.
+   */
   Position next() {
     for (int i = 0; i < sizes.length; i++) {
       if (sizes[i] < manifest.getFiles(i).getSizeBytes()) {
@@ -101,7 +104,7 @@ final class IncomingSnapshot implements AutoCloseable {
     }
   }
 
-  /** Whether a complete file waits for its checksum to be verified. */
+  /** Returns whether a complete file waits for its checksum to be verified. */
   boolean hasUnverified() {
     return nextUnverified() >= 0;
   }
@@ -161,7 +164,7 @@ final class IncomingSnapshot implements AutoCloseable {
     closeChecker();
   }
 
-  /** Whether every file is complete, verified and synced. */
+  /** Returns whether every file is complete, verified and synced. */
   boolean isComplete() {
     return verified.cardinality() == sizes.length;
   }

@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives one group's snapshot. It accepts only the next expected chunk, reports the next position
- * to the sender, verifies complete files, and finally renames the folder into place. When the store
- * has a snapshot at least as new, that one is verified instead and nothing is transferred.
+ * Receives one group's snapshot. The sender first offers the snapshot by sending its manifest. The
+ * receiver then accepts only the next expected chunk, reports the next position to the sender,
+ * verifies complete files, and finally renames the directory into place. When the store has a
+ * snapshot at least as new, that one is verified instead and nothing is transferred.
  */
 final class IncomingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(IncomingTransfer.class);
@@ -68,7 +69,7 @@ final class IncomingTransfer implements AutoCloseable {
     return done;
   }
 
-  /** The stored snapshot, after success. */
+  /** Returns the stored snapshot, if the transfer has succeeded. */
   Optional<StoredSnapshot> result() {
     return Optional.ofNullable(result);
   }
@@ -83,7 +84,10 @@ final class IncomingTransfer implements AutoCloseable {
     lastHeardNanos = nowNanos;
   }
 
-  /** Decides what to do. Called once, after the first offer. */
+  /**
+   * Starts receiving, unless the store already has a snapshot that is new enough. Called once,
+   * after the first offer.
+   */
   void begin(boolean storedIsIntact) {
     Optional<StoredSnapshot> latest = store.latest();
     try {
@@ -119,7 +123,7 @@ final class IncomingTransfer implements AutoCloseable {
     Position at = new Position(chunk.getFile(), chunk.getOffset());
     ByteString data = chunk.getData();
     if (!at.equals(open.next()) || at.equals(Position.end(manifest)) || data.isEmpty()) {
-      return; // repeated or out of order: the report names the next position
+      return; // duplicate or out of order; the next report says where to resume
     }
     long room = manifest.getFiles(at.file()).getSizeBytes() - at.offset();
     if (data.size() > room || DiskFiles.crc32c(data.asReadOnlyByteBuffer()) != chunk.getCrc32C()) {
@@ -214,8 +218,8 @@ final class IncomingTransfer implements AutoCloseable {
   }
 
   /**
-   * Notifies the sender, after the replica. If this message is lost, the sender offers the snapshot
-   * again.
+   * Reports success to the sender, once the local replica has been notified. If this message is
+   * lost, the sender offers the snapshot again.
    */
   void reportComplete(StoredSnapshot snapshot) {
     reportEnd(SnapshotStatus.SNAPSHOT_STATUS_COMPLETE, "", snapshot.base().index());
@@ -239,7 +243,8 @@ final class IncomingTransfer implements AutoCloseable {
   private void abandon(IOException failure) {
     boolean damaged = failure instanceof SnapshotDamagedException;
     if (!damaged && !DiskFullException.isCauseOf(failure)) {
-      // After a disk failure nothing on the disk is retried (H32).
+      // After a disk failure nothing on the disk is retried (hazard H32 in
+      // docs/internals/hazards.md).
       done = true;
       close();
       throw new UncheckedIOException(failure);

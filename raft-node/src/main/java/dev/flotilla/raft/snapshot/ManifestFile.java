@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The file MANIFEST of a snapshot's folder: magic, length, CRC32C, then the {@link
- * SnapshotManifest}. The manifest holds the checksums of all other files, so it needs one of its
- * own.
+ * Reads and writes the {@code MANIFEST} file of a snapshot's directory: magic, length, CRC32C, then
+ * the {@link SnapshotManifest}. The manifest holds the checksums of all other files, so it needs a
+ * checksum itself.
  */
 final class ManifestFile {
   static final String NAME = "MANIFEST";
@@ -32,7 +32,7 @@ final class ManifestFile {
 
   private ManifestFile() {}
 
-  /** Writes and syncs the file; the caller must sync the folder. */
+  /** Writes and syncs the file; the caller must sync the directory. */
   static void write(Disk disk, String directory, SnapshotManifest manifest) throws IOException {
     byte[] body = manifest.toByteArray();
     if (body.length > MAX_BYTES) {
@@ -50,6 +50,8 @@ final class ManifestFile {
   }
 
   /**
+   * Reads and validates a manifest.
+   *
    * @throws SnapshotDamagedException when the manifest is missing, damaged or invalid
    * @throws IOException when the disk fails
    */
@@ -92,8 +94,8 @@ final class ManifestFile {
   }
 
   /**
-   * Why a manifest is invalid; empty when it is valid. It may come from a peer, and its names
-   * become file names.
+   * Returns the reason why a manifest is invalid, or empty if it is valid. A manifest may come from
+   * a peer, and the names in it become local file names.
    */
   static Optional<String> validationError(SnapshotManifest manifest, int group) {
     if (manifest.getFormatVersion() != FORMAT_VERSION) {
@@ -134,7 +136,10 @@ final class ManifestFile {
     return Optional.empty();
   }
 
-  /** ASCII only: file systems may reject other characters or encode them as several bytes. */
+  /**
+   * Returns whether the name is a safe file name. Only ASCII is allowed, because file systems may
+   * reject other characters or encode them as several bytes.
+   */
   private static boolean isPlainName(String name) {
     if (name.isEmpty()
         || name.length() > MAX_NAME_CHARS

@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one snapshot to one peer. The receiver reports the next position it needs; the sender keeps
- * a window of chunks in flight from there. Lost messages, broken connections and restarts are
- * handled alike: after a timeout the snapshot is offered again under a new transfer number, and the
- * reply says where to continue.
+ * Sends one snapshot to one peer, starting with an offer that contains the manifest. The receiver
+ * reports the next position it needs; the sender keeps a window of chunks in flight from there.
+ * Lost messages, broken connections and restarts are handled alike: after a timeout the snapshot is
+ * offered again under a new transfer id, and the reply says where to continue.
  */
 final class OutgoingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutgoingTransfer.class);
@@ -39,12 +39,16 @@ final class OutgoingTransfer implements AutoCloseable {
   static final long STREAM_FULL_NANOS = 5_000_000L;
 
   /**
-   * The budget slows no transfer below this rate. The leader keeps its log for one of 8 MiB a
-   * second, so a slower one might have to be repeated forever.
+   * The rate below which the node's budget for background work never throttles a transfer. The
+   * leader retains its log long enough for a transfer at 8 MiB per second, so a slower transfer
+   * might have to be repeated forever.
    */
   private static final long MIN_BYTES_PER_SECOND = 12 << 20;
 
-  /** TCP needs up to so many round trips for a chunk on a connection that has been idle. */
+  /**
+   * The number of round trips that TCP may need to deliver a chunk on a connection that has been
+   * idle.
+   */
   private static final int ROUND_TRIPS_PER_ANSWER = 8;
 
   private enum State {
@@ -56,7 +60,9 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   /**
-   * @param unanswered chunks in flight when it was sent, itself included
+   * A chunk in flight.
+   *
+   * @param unanswered the number of chunks in flight when this one was sent, including itself
    */
   private record SentChunk(Position start, long atNanos, int unanswered) {}
 
@@ -124,7 +130,10 @@ final class OutgoingTransfer implements AutoCloseable {
     return success;
   }
 
-  /** After success, the index of the peer's newest snapshot: this one or a newer one. */
+  /**
+   * Returns the index of the peer's newest snapshot after a successful transfer, which is this
+   * snapshot or a newer one.
+   */
   long reachedIndex() {
     return reachedIndex;
   }
@@ -220,8 +229,8 @@ final class OutgoingTransfer implements AutoCloseable {
       fail("no progress");
       return 0;
     }
-    // While the rate limit blocks all chunks, no reply is due. Rare offers then keep the receiver
-    // from timing out.
+    // While the rate limit blocks all chunks, no reply is due. Occasional offers then keep the
+    // receiver from timing out.
     boolean awaiting =
         state == State.OFFERING || !inFlight.isEmpty() || next.equals(Position.end(manifest));
     long offerAt = awaiting ? retryAtNanos : lastSentNanos + context.options().stallNanos() / 2;
@@ -259,7 +268,10 @@ final class OutgoingTransfer implements AutoCloseable {
     retryAtNanos = nowNanos + retryNanos + forDistance;
   }
 
-  /** To another site it follows the link, up to twice the usual window. */
+  /**
+   * Returns the maximum number of chunks in flight. For a peer in another data centre, this follows
+   * the congestion window, up to twice the configured value.
+   */
   private long windowChunks() {
     SnapshotExchange.Options options = context.options();
     return distanceNanos() == 0

@@ -3,10 +3,10 @@ package dev.flotilla.raft.snapshot;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 
 /**
- * A position in a snapshot; everything before it is received. The end is (number of files, 0).
- * Empty files are skipped, because they need no bytes.
+ * The progress of a snapshot transfer, as the position before which everything has been received.
+ * The end is (number of files, 0). Empty files are skipped, because they need no bytes.
  *
- * @param file index in the manifest's list
+ * @param file the index in the file list of the snapshot's manifest
  */
 record Position(int file, long offset) implements Comparable<Position> {
   static final Position START = new Position(0, 0);
@@ -15,7 +15,7 @@ record Position(int file, long offset) implements Comparable<Position> {
     return new Position(manifest.getFilesCount(), 0);
   }
 
-  /** Whether this position exists in the snapshot. */
+  /** Returns whether this position exists in the snapshot. */
   boolean isWithin(SnapshotManifest manifest) {
     if (file < 0 || offset < 0 || file > manifest.getFilesCount()) {
       return false;
@@ -25,7 +25,7 @@ record Position(int file, long offset) implements Comparable<Position> {
         : offset <= manifest.getFiles(file).getSizeBytes();
   }
 
-  /** The same position, moved past complete files to the first missing byte. */
+  /** Returns the same position, moved past complete files to the first missing byte. */
   Position skipComplete(SnapshotManifest manifest) {
     int at = file;
     long within = offset;

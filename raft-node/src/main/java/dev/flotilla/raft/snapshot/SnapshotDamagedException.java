@@ -2,7 +2,10 @@ package dev.flotilla.raft.snapshot;
 
 import java.io.IOException;
 
-/** A snapshot does not match its manifest. */
+/**
+ * Thrown when a snapshot's manifest is invalid, or its files do not match the sizes and checksums
+ * in the manifest.
+ */
 public final class SnapshotDamagedException extends IOException {
   private static final long serialVersionUID = 1L;
 

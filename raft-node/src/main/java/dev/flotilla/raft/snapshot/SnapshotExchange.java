@@ -27,23 +27,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All snapshot transfers of one node, in both directions: windowed, resumable and rate-limited. A
- * transfer without progress is ended and reported.
+ * Runs all snapshot transfers of one node, in both directions. A transfer starts with an offer that
+ * contains the snapshot's manifest, and is windowed, resumable and rate-limited. A transfer without
+ * progress is ended and reported.
  *
- * <p>All disk access happens in {@link #pass}, in bounded steps. Other methods only enqueue.
+ * <p>All disk access happens in bounded steps in {@link #pass}, which one worker thread calls
+ * repeatedly. The other methods only enqueue work.
  */
 public final class SnapshotExchange {
   private static final Logger log = LoggerFactory.getLogger(SnapshotExchange.class);
 
+  /** The number of bytes to checksum in one step. */
   static final long BUDGET_BYTES = 4L << 20;
 
   private static final int MAX_INBOX_MESSAGES = 4_096;
   private static final long MAX_INBOX_BYTES = 32L << 20;
 
   /**
+   * The settings of snapshot transfers.
+   *
    * @param chunkBytes maximum file bytes in one message
    * @param windowChunks maximum chunks in flight per transfer
-   * @param bytesPerSecond limit over all outgoing transfers; 0 = none
+   * @param bytesPerSecond limit over all outgoing transfers, or 0 for no limit
    * @param stallNanos a transfer without progress for this long is ended
    */
   public record Options(int chunkBytes, int windowChunks, long bytesPerSecond, long stallNanos) {
@@ -63,12 +68,14 @@ public final class SnapshotExchange {
   /** Receives the results of transfers. Called from {@link #pass}; must not block. */
   public interface Listener {
     /**
-     * A complete, verified and durable snapshot is in the group's store. It may be newer than the
-     * offered one. The call is repeated when the sender missed the reply.
+     * Reports that a complete, verified and durable snapshot is in the group's store. The snapshot
+     * may be newer than the offered one. The call is repeated when the sender missed the reply.
      */
     void received(int group, int from, long term, SnapshotMeta base);
 
     /**
+     * Reports the end of an outgoing transfer.
+     *
      * @param index after success, the index of the peer's newest snapshot: the one sent or a newer
      *     one
      */
@@ -93,11 +100,11 @@ public final class SnapshotExchange {
   private final TransferContext context;
   private final Map<Integer, SnapshotStore> stores = new ConcurrentHashMap<>();
 
-  /** By group: the leader that this node's replica follows; 0 = none. */
+  /** The leader that this node's replica of each group follows, or 0 if there is none. */
   private final Map<Integer, Integer> leaders = new ConcurrentHashMap<>();
 
-  // Input for the next pass; guarded by the inbox. All but the inbox hold one entry per peer or
-  // group.
+  // The input for the next pass, guarded by inbox. The other collections are bounded, because they
+  // hold one entry per peer or group.
   private final ArrayDeque<Arrived> inbox = new ArrayDeque<>();
   private long inboxBytes;
   private final TreeMap<Route, OutgoingTransfer> requested = new TreeMap<>();
@@ -106,11 +113,11 @@ public final class SnapshotExchange {
   private final AtomicLong dropped = new AtomicLong();
   private volatile Runnable wakeUp = () -> {};
 
-  // Used by passes only. Sorted, so that simulations are reproducible.
+  // Confined to the worker thread. Sorted, so that simulations are reproducible.
   private final TreeMap<Route, OutgoingTransfer> outgoing = new TreeMap<>();
   private final TreeMap<Integer, IncomingTransfer> incoming = new TreeMap<>();
 
-  /** By group: the snapshot folder last verified by this process. */
+  /** The snapshot directory of each group that this process last verified. */
   private final Map<Integer, String> knownIntact = new HashMap<>();
 
   public SnapshotExchange(
@@ -137,7 +144,10 @@ public final class SnapshotExchange {
     stores.put(group, store);
   }
 
-  /** Ends the group's transfers without a report and forgets it. On the thread of the passes. */
+  /**
+   * Cancels the group's transfers without notifying the listener, and removes the group. Must be
+   * called on the worker thread.
+   */
   public void unregister(int group) {
     takeRequests(clock.nanoTime());
     Map<Route, OutgoingTransfer> sending =
@@ -165,14 +175,14 @@ public final class SnapshotExchange {
    * Accepts the group's snapshots only from this leader. Other senders could fill the disk or
    * shadow valid snapshots. Thread-safe.
    *
-   * @param leader 0 = none
+   * @param leader the leader's node id, or 0 to accept no snapshots
    */
   public void acceptOnlyFrom(int group, int leader) {
     leaders.put(group, leader);
   }
 
   /**
-   * Starts sending a stored snapshot to a peer, instead of any transfer to it in progress. The
+   * Starts sending a stored snapshot to a peer, replacing any transfer to it in progress. The
    * snapshot is not pruned before the transfer ends. Thread-safe.
    */
   public void send(int group, int peer, long term, SnapshotStore.StoredSnapshot snapshot) {
@@ -206,7 +216,10 @@ public final class SnapshotExchange {
     return dropped.get();
   }
 
-  /** Messages in flight to the peer are lost; transfers continue when it is back. Thread-safe. */
+  /**
+   * Records that the messages in flight to a peer are lost. Transfers resume when the peer
+   * reconnects. Thread-safe.
+   */
   public void onPeerDisconnected(int peer) {
     synchronized (inbox) {
       disconnected.add(peer);
@@ -367,7 +380,7 @@ public final class SnapshotExchange {
 
   /**
    * Removes an ended transfer and reports its result: to the replica first, then to the sender
-   * (H42).
+   * (hazard H42 in docs/internals/hazards.md).
    */
   private void finishIfDone(int group, IncomingTransfer transfer) {
     if (!transfer.isDone() || !incoming.remove(group, transfer)) {

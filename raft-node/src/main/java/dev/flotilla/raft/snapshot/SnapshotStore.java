@@ -19,11 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's snapshots on disk: {@code <directory>/<index>-<term>/} with files and MANIFEST, and
- * staging folders beside them. A folder gets its final name only after everything in it is synced
- * (H33, H42). It is renamed before it is deleted, and the next start deletes crash leftovers.
+ * Stores a group's snapshots on disk: {@code <directory>/<index>-<term>/} with files and MANIFEST,
+ * and staging directories beside them. A directory gets its final name only after everything in it
+ * is synced (hazards H33, H42 in docs/internals/hazards.md). It is renamed before it is deleted,
+ * and the next start deletes crash leftovers.
  *
- * <p>Thread-safe: one thread writes snapshots, others may look up and hold them.
+ * <p>Thread-safe: one thread writes snapshots, others may look up and pin them.
  */
 public final class SnapshotStore {
   private static final Logger log = LoggerFactory.getLogger(SnapshotStore.class);
@@ -38,15 +39,18 @@ public final class SnapshotStore {
           StoredSnapshot::base,
           Comparator.comparingLong(SnapshotMeta::index).thenComparingLong(SnapshotMeta::term));
 
-  /** A complete snapshot. {@code directory} is a path on the disk. */
+  /**
+   * A complete snapshot at the log position {@code base}. {@code directory} is relative to the
+   * node's data directory.
+   */
   public record StoredSnapshot(SnapshotManifest manifest, SnapshotMeta base, String directory) {
-    /** Of all its files. */
+    /** Returns the total size of the snapshot's files. */
     public long bytes() {
       return ManifestFile.totalBytes(manifest);
     }
   }
 
-  /** Protects a snapshot from being pruned until it is closed. Closing again does nothing. */
+  /** Protects a snapshot from being pruned until this pin is closed. Closing again does nothing. */
   public final class Hold implements AutoCloseable {
     private final String directory;
     private boolean open = true;
@@ -70,15 +74,15 @@ public final class SnapshotStore {
   private final String directory;
   private final int group;
 
-  /** Ascending by index, then term. */
+  /** The complete snapshots, sorted by index and then by term. */
   private final List<StoredSnapshot> snapshots = new ArrayList<>();
 
   private final Map<String, Integer> holds = new HashMap<>();
   private long stagingCount;
 
   /**
-   * Opens the store and deletes the remains of crashes and transfers, except one that can be
-   * resumed.
+   * Opens the store and deletes the remains of crashes and transfers, except for one transfer that
+   * can be resumed.
    */
   public SnapshotStore(Disk disk, String directory, int group) throws IOException {
     this.disk = disk;
@@ -188,11 +192,11 @@ public final class SnapshotStore {
   }
 
   /**
-   * Checksums the staged files, writes the manifest, makes everything durable and gives the folder
-   * its final name. Slow, so not for the loop's thread. When this position is stored already,
-   * returns that snapshot and deletes the staged one.
+   * Checksums the staged files, writes the manifest, makes everything durable and gives the
+   * directory its final name. This is slow, and must not run on the node's event loop. When this
+   * position is stored already, returns that snapshot and deletes the staged one.
    *
-   * @throws IOException when the disk fails; the caller must delete the staging folder
+   * @throws IOException when the disk fails; the caller must delete the staging directory
    */
   public StoredSnapshot publish(String stagingDirectory, SnapshotMeta base, long stampMillis)
       throws IOException {
@@ -221,7 +225,7 @@ public final class SnapshotStore {
     return adopt(stagingDirectory, complete);
   }
 
-  /** Renames a folder with synced files and manifest to its final name. */
+  /** Renames a directory with synced files and manifest to its final name. */
   StoredSnapshot adopt(String finishedDirectory, SnapshotManifest manifest) throws IOException {
     StoredSnapshot snapshot = stored(manifest);
     Optional<StoredSnapshot> present = find(snapshot.directory());
@@ -230,7 +234,7 @@ public final class SnapshotStore {
       return present.get();
     }
     disk.syncDirectory(finishedDirectory);
-    // An existing folder of this name can only be damaged.
+    // An existing directory of this name can only be damaged.
     retire(snapshot.directory());
     disk.rename(finishedDirectory, snapshot.directory());
     disk.syncDirectory(directory);
@@ -252,7 +256,7 @@ public final class SnapshotStore {
     return snapshots.stream().filter(s -> s.directory().equals(path)).findFirst();
   }
 
-  /** The snapshot with the highest index (H44). */
+  /** Returns the snapshot with the highest index (hazard H44). */
   public synchronized Optional<StoredSnapshot> latest() {
     return snapshots.isEmpty() ? Optional.empty() : Optional.of(snapshots.getLast());
   }
@@ -268,7 +272,8 @@ public final class SnapshotStore {
   }
 
   /**
-   * Deletes damaged snapshots and all but the newest {@code keep}. The newest and those held stay.
+   * Deletes damaged snapshots and all but the newest {@code keep}. The newest snapshot and pinned
+   * snapshots are never deleted.
    */
   public void prune(int keep) throws IOException {
     retireUnheld(Math.max(1, keep), Long.MAX_VALUE);
@@ -278,19 +283,21 @@ public final class SnapshotStore {
   }
 
   /**
-   * Deletes the snapshots before {@code index}, which no restart needs. The newest and those held
-   * stay.
+   * Deletes the snapshots before {@code index}, which no restart needs. The newest snapshot and
+   * pinned snapshots are never deleted.
    */
   public void pruneBefore(long index) throws IOException {
     retireUnheld(1, index);
   }
 
-  /** The same for the newest too. */
+  /** Deletes all unpinned snapshots before {@code index}, even the newest. */
   public void pruneAllBefore(long index) throws IOException {
     retireUnheld(0, index);
   }
 
-  /** Whether there is a snapshot before {@code index}, and none is being sent or installed. */
+  /**
+   * Returns whether there is a snapshot before {@code index}, and none is being sent or installed.
+   */
   public synchronized boolean hasUnusedBefore(long index) {
     return holds.isEmpty() && !snapshots.isEmpty() && snapshots.getFirst().base().index() < index;
   }
@@ -330,8 +337,8 @@ public final class SnapshotStore {
   }
 
   /**
-   * Renames first, so that a crash during the deletion leaves no partial snapshot under a valid
-   * name.
+   * Deletes a snapshot, renaming it first so that a crash during the deletion leaves no partial
+   * snapshot under a valid name.
    */
   private void retire(String path) throws IOException {
     if (!disk.exists(path)) {
@@ -352,8 +359,8 @@ public final class SnapshotStore {
   }
 
   /**
-   * Opens the folder that a snapshot is received into, with the data of an earlier transfer of the
-   * same snapshot, if any. Other unfinished transfers of the group are deleted.
+   * Opens the directory that a snapshot is received into, with the data of an earlier transfer of
+   * the same snapshot, if any. Other unfinished transfers of the group are deleted.
    */
   IncomingSnapshot openIncoming(SnapshotManifest manifest) throws IOException {
     String name = INCOMING + nameOf(manifest);
@@ -363,7 +370,7 @@ public final class SnapshotStore {
       disk.deleteRecursively(path);
       disk.createDirectories(path);
     }
-    // Written even if it exists, because it may be in the kernel's cache only (H32).
+    // Written even if it exists, because it may be in the kernel's cache only (hazard H32).
     ManifestFile.write(disk, path, manifest);
     disk.syncDirectory(path);
     return new IncomingSnapshot(disk, path, manifest);

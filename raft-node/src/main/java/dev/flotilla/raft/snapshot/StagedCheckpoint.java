@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Syncs and checksums the files of a checkpoint in bounded steps. The sync is needed because the
- * files' writer may not have done it (H39).
+ * Syncs and checksums the files of a state machine's checkpoint in bounded steps, before the
+ * checkpoint is stored as a snapshot. The sync is needed because the files' writer may not have
+ * done it (hazard H39 in docs/internals/hazards.md).
  */
 public final class StagedCheckpoint implements AutoCloseable {
   private final Disk disk;

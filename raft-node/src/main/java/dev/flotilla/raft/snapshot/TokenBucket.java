@@ -1,9 +1,10 @@
 package dev.flotilla.raft.snapshot;
 
 /**
- * Limits bytes per second and allows short bursts. Tokens are bytes; they accrue at the rate, up to
- * the burst size. A taker may overdraw a positive balance, and the next one waits until it is
- * positive again. So a chunk larger than the burst still passes, at the right rate.
+ * A token bucket that limits bytes per second and allows short bursts. Tokens are bytes; they
+ * accrue at the rate, up to the burst size. A caller may overdraw a positive balance, and the next
+ * one waits until it is positive again. So a chunk larger than the burst still passes, at the right
+ * rate.
  */
 final class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -13,9 +14,7 @@ final class TokenBucket {
   private double tokens;
   private long lastNanos;
 
-  /**
-   * @param bytesPerSecond 0 = no limit
-   */
+  /** Creates a full bucket. A rate of 0 means no limit. */
   TokenBucket(long bytesPerSecond, long burstBytes, long nowNanos) {
     this.bytesPerNano = bytesPerSecond / NANOS_PER_SECOND;
     this.burstBytes = burstBytes;
@@ -23,7 +22,7 @@ final class TokenBucket {
     this.lastNanos = nowNanos;
   }
 
-  /** Nanoseconds until the next take is allowed; 0 for now. */
+  /** Returns the nanoseconds until {@link #take} may be called, or 0 if it may be called now. */
   long waitNanos(long nowNanos) {
     if (bytesPerNano == 0) {
       return 0;
@@ -33,7 +32,7 @@ final class TokenBucket {
     return tokens > 0 ? 0 : (long) Math.ceil((1 - tokens) / bytesPerNano);
   }
 
-  /** Call only after {@link #waitNanos} returned 0. */
+  /** Consumes tokens. Call only after {@link #waitNanos} returned 0. */
   void take(int bytes) {
     if (bytesPerNano != 0) {
       tokens -= bytes;

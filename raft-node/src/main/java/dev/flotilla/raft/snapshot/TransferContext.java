@@ -7,7 +7,12 @@ import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.Transport;
 import java.util.function.LongSupplier;
 
-/** What all snapshot transfers of a node share. */
+/**
+ * The resources that all snapshot transfers of a node share.
+ *
+ * @param bucket the rate limit of all outgoing transfers
+ * @param budget the node's budget for background work, which snapshots share with backups
+ */
 record TransferContext(
     int self,
     Disk disk,
@@ -20,7 +25,7 @@ record TransferContext(
     return BulkMessage.newBuilder().setGroup(group).setFrom(self).setTo(to).setTerm(term);
   }
 
-  /** Reports to the sender of a snapshot; false when the message was dropped. */
+  /** Reports progress to the sender of a snapshot. Returns false if the message was dropped. */
   boolean report(int group, int to, long term, SnapshotProgress.Builder progress) {
     return transport.sendBulk(to, envelope(group, to, term).setProgress(progress).build());
   }

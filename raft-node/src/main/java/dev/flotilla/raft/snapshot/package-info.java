@@ -1,6 +1,7 @@
 /**
- * Snapshots: folders of a state machine's checkpoint files with a manifest of sizes and checksums,
- * and their transfer between nodes in resumable, rate-capped, verified chunks.
+ * Raft snapshot storage and transfer (InstallSnapshot). A snapshot is a directory with a state
+ * machine's checkpoint files and a manifest of their sizes and checksums. Unlike the textbook RPC,
+ * a transfer between nodes is resumable and rate-limited, and verifies every chunk.
  */
 @NullMarked
 package dev.flotilla.raft.snapshot;

@@ -34,7 +34,14 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The gRPC service for operators' tools. */
+/**
+ * A node's gRPC admin service, which operators' tools and balancers use for status, leadership
+ * transfers, membership changes, bootstrap and upgrades.
+ *
+ * <p>The status includes the data directory's format version, the feature level (the cluster-wide
+ * version that enables new formats), the generation (the random id of the cluster's last restore),
+ * and the clients that still run release 0.1.
+ */
 final class AdminService extends AdminGrpc.AdminImplBase {
   private static final int MAX_DELETION_BYTES = 4 << 10;
 
@@ -63,7 +70,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
     balancers.asked(MethodAccess.caller(), request);
-    clientDeletions.flushIfDue(); // balancers ask every few seconds, so this needs no timer
+    // Balancers poll the status every few seconds, so no timer is needed.
+    clientDeletions.flushIfDue();
     CompletableFuture<NodeStatus> status =
         node.status(request.getStateHash()).thenApply(this::complete);
     answer(
@@ -121,7 +129,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     }
     String caller = MethodAccess.caller();
     answer(
-        // Not on this event loop, because it waits for the disk.
+        // Raising the format blocks on the disk, so it must not run on the gRPC event loop.
         CompletableFuture.supplyAsync(() -> {
           try {
             level.raiseFormat(format);

@@ -5,31 +5,36 @@ import dev.flotilla.proto.client.v1.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the program around a node decides about calls, because it knows the state machines. Called
- * on the network's threads; must not block.
+ * Request validation and authorization hooks for the application that embeds a Raft node, since
+ * only the application understands the state machines' requests. The methods are called on the
+ * network threads, and must not block.
  */
 public interface CallRules {
   CallRules NONE = new CallRules() {};
 
   /**
-   * Why a client may not make this request; null if it may.
+   * Returns the reason why a client may not make this request, or null if it may.
    *
-   * @param level that the client has declared; 0 = none
-   * @param privileged whether its certificate is a node's, a balancer's or an operator's. Always
-   *     true without TLS
+   * @param level the feature level (the cluster-wide version that enables new formats) that the
+   *     client has declared, or 0 if it declared none
+   * @param privileged whether the client's certificate is that of a node, a balancer or an
+   *     operator; always true without TLS
    */
   default @Nullable String refusal(Request request, int level, boolean privileged) {
     return null;
   }
 
-  /** Why a request cannot be served yet, so that its client should retry; null if it can. */
+  /**
+   * Returns the reason why a request cannot be served yet and should be retried, or null if it can
+   * be served.
+   */
   default @Nullable String postponement(Request request) {
     return null;
   }
 
   /**
-   * Whether the control plane has ordered changes of members. A caller that is otherwise not
-   * trusted may then ask for those for which {@link #isOrdered} holds.
+   * Returns whether the control plane has planned any membership changes. An otherwise untrusted
+   * caller may then request the changes for which {@link #isOrdered} returns true.
    */
   default boolean hasOrders() {
     return false;

@@ -6,7 +6,10 @@ import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.raft.core.Member;
 import java.util.Optional;
 
-/** Validates a membership change before it reaches a group and the logs. */
+/**
+ * Validates the ids and the address in a membership change request, before the request reaches a
+ * group or is logged.
+ */
 final class ChangeMembersCheck {
   private ChangeMembersCheck() {}
 

@@ -27,7 +27,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Serves client streams. It passes commands and queries to the node and refuses the rest. */
+/**
+ * A node's gRPC service for clients. The service passes valid commands and queries from client
+ * streams to the node, and refuses other requests. It also serves the cluster layout (the nodes,
+ * groups and slots).
+ */
 final class ClientService extends ClientGrpc.ClientImplBase {
   private static final int MAX_OLD_CLIENTS = 100;
 
@@ -59,7 +63,10 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     return open(replies, node::submit);
   }
 
-  /** The same exchange for the control plane, whose commands are the node's own. */
+  /**
+   * Returns the equivalent service for the control plane, whose requests are internal and may be
+   * privileged.
+   */
   BindableService control() {
     return new ControlGrpc.ControlImplBase() {
       @Override
@@ -92,7 +99,10 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     return requests;
   }
 
-  /** The callers with an open stream that have declared no level, as release 0.1 does not. */
+  /**
+   * Returns the connected callers that have declared no feature level (the cluster-wide version
+   * that enables new formats), as is the case for release 0.1.
+   */
   List<String> oldClients() {
     return streams.values().stream()
         .filter(requests -> requests.level == 0)
@@ -124,7 +134,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     private final boolean privileged;
     private final String caller;
 
-    /** As the client has declared it; -1 until its first batch is accepted. */
+    /** The feature level that the client has declared, or -1 until its first batch is accepted. */
     private volatile int level = -1;
 
     private boolean isDirect;
@@ -175,7 +185,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       return false;
     }
 
-    /** Refuses requests that are malformed or not for this client; returns the rest. */
+    /** Refuses requests that are malformed or not permitted for this client; returns the rest. */
     private RequestBatch refuseInvalid(RequestBatch batch) {
       boolean allValid = true;
       for (Request request : batch.getRequestsList()) {

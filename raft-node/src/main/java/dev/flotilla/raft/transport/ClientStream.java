@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Sends replies to one client. Any thread may reply; the stream's event loop batches the replies
- * and sends them as fast as the client reads (H54).
+ * and sends them as fast as the client reads (hazard H54 in docs/internals/hazards.md).
  *
  * <p>A reply counts against the {@link ReplyBudget} until the operating system has taken it. gRPC
  * gets one batch at a time and signals readiness once that batch is fully written.
@@ -36,7 +36,9 @@ final class ClientStream implements ClientChannel {
   private long sendingBytes;
 
   /**
-   * @param out with a ready threshold of one byte
+   * Creates the stream.
+   *
+   * @param out the gRPC stream, whose ready threshold must be one byte
    */
   ClientStream(CallStreamObserver<ReplyBatch> out, EventLoop loop, ReplyBudget.Account account) {
     this.out = out;

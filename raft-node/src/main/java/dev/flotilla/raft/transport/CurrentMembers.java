@@ -9,11 +9,16 @@ import dev.flotilla.proto.client.v1.GroupLayout;
 import dev.flotilla.proto.client.v1.Member;
 import dev.flotilla.proto.client.v1.Members;
 
-/** The members of groups as a node's replicas know them, in the form for clients. */
+/**
+ * Converts the group memberships that a node's replicas know into the form that is sent to clients.
+ */
 public final class CurrentMembers {
   private CurrentMembers() {}
 
-  /** The configured layout, updated with the members that the node's replicas know. */
+  /**
+   * Returns the configured cluster layout (nodes, groups and slots), updated with the members that
+   * the node's replicas know.
+   */
   static ClusterLayout addTo(ClusterLayout layout, NodeStatus status) {
     ClusterLayout.Builder current = layout.toBuilder();
     for (GroupLayout.Builder group : current.getGroupsBuilderList()) {
@@ -26,9 +31,7 @@ public final class CurrentMembers {
     return current.build();
   }
 
-  /**
-   * @param self the replica's node
-   */
+  /** Returns the members according to a replica on node {@code self}. */
   public static Members of(int self, ReplicaStatus replica) {
     Members.Builder members =
         Members.newBuilder()

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@link Transport} over gRPC. Each pair of nodes has two streams, for Raft messages and for
- * snapshots, each with its own connection. Nodes in different sites have a third, for pulses.
+ * A {@link Transport} over gRPC. Each pair of nodes has two streams, for Raft messages and for
+ * snapshots, each with its own connection. Nodes in different data centres have a third for pulses,
+ * which are small liveness messages that log entries must not delay.
  *
  * <p>This node dials the peers given to {@link #connect}. A peer that is no longer among them stays
  * connected for a while, so that it can still learn of its removal. Other nodes may dial this one,
@@ -49,8 +50,10 @@ public final class GrpcTransport implements Transport {
   static final int MAX_UNKNOWN_PEERS = 64;
 
   /**
-   * @param messageBufferBytes queue per peer for Raft messages
-   * @param bulkBufferBytes queue per peer for snapshots
+   * The transport's settings.
+   *
+   * @param messageBufferBytes the size of each peer's queue for Raft messages
+   * @param bulkBufferBytes the size of each peer's queue for snapshots
    * @param lingerNanos how long a peer stays connected after it is no longer needed
    */
   public record Options(long messageBufferBytes, long bulkBufferBytes, long lingerNanos) {
@@ -69,7 +72,7 @@ public final class GrpcTransport implements Transport {
   private final RandomGenerator random;
   private final TransportStats stats = new TransportStats();
 
-  /** Written under the lock only. */
+  /** The peers by node id. Written under the lock only. */
   private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
 
   // Guarded by this.
@@ -82,7 +85,10 @@ public final class GrpcTransport implements Transport {
   }
 
   /**
-   * @param level decides which peers are accepted, and rises with their greetings
+   * Creates a transport with the default options.
+   *
+   * @param level the node's feature level (the cluster-wide version that enables new formats),
+   *     which decides which peers are accepted, and which a peer's handshake can raise
    */
   public GrpcTransport(
       int self, long incarnation, String clusterId, Network network, NodeLevel level) {
@@ -94,7 +100,10 @@ public final class GrpcTransport implements Transport {
   }
 
   /**
-   * @param incarnation of this node's folder, sent to peers in the greeting
+   * Creates a transport.
+   *
+   * @param incarnation the random id of this node's data directory, which is sent to peers in the
+   *     handshake
    */
   public GrpcTransport(
       int self,
@@ -114,7 +123,7 @@ public final class GrpcTransport implements Transport {
     this.random = random;
   }
 
-  /** The gRPC service for connections from peers. */
+  /** Returns the gRPC service for connections from peers. */
   public BindableService service() {
     return new PeerService(this, network);
   }
@@ -122,7 +131,8 @@ public final class GrpcTransport implements Transport {
   /**
    * Refuses new streams with the nodes that the cluster has removed.
    *
-   * @param incarnations of their folders, by node. With another folder a node may return
+   * @param incarnations the ids of the removed nodes' data directories, by node id; a node may
+   *     return with a new directory
    */
   public void refuse(Map<Integer, Long> incarnations) {
     handshake.removed().putAll(incarnations);
@@ -224,7 +234,10 @@ public final class GrpcTransport implements Transport {
     }
   }
 
-  /** Registers a stream that a peer opened, after its greeting; null when it is refused. */
+  /**
+   * Registers a stream that a peer has opened and identified itself on. Returns null if the stream
+   * is refused.
+   */
   synchronized <M extends MessageLite> PeerLink<M>.@Nullable Incoming accept(
       int node, Function<Peer, PeerLink<M>> type, EventLoop loop) {
     PeerLink.Shared running = shared;
@@ -255,8 +268,8 @@ public final class GrpcTransport implements Transport {
   }
 
   /**
-   * A peer ends the stream when a message exceeds its size limit, so such a message must never be
-   * sent.
+   * Splits a large batch, and drops any single message that exceeds the size limit, because the
+   * peer would end the stream on receiving it.
    */
   private void sendInParts(PeerLink<MessageBatch> link, MessageBatch batch) {
     MessageBatch.Builder part = batch.toBuilder().clearMessages();

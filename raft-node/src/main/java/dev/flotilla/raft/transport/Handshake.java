@@ -10,18 +10,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /**
- * The greeting that opens a stream: both ends check cluster, protocol version and node ids. Whether
- * a node still has its disk (H50) is not checked here: each group compares the replica's
- * incarnation in every message.
+ * The handshake that opens a stream between two nodes. Each side sends a {@link Hello} and checks
+ * the other's cluster, protocol version and node ids. A lost disk (hazard H50 in
+ * docs/internals/hazards.md) is not detected here, but by each group, which checks the sending
+ * replica's id in every message.
  *
- * <p>The protocol version is the cluster's level. Two nodes talk if each can speak the version that
- * the other demands. A node that is greeted with a higher version learns that the cluster has
- * reached it, and records that before it receives any entry. A node without data learns the
- * generation in the same way.
+ * <p>The protocol version is the feature level (the cluster-wide version that enables new formats).
+ * Two nodes connect if each supports the version that the other requires. A node that receives a
+ * higher version learns that the cluster has reached it, and records that before it receives any
+ * entry. A node without data adopts the generation (the random id of the cluster's last restore) in
+ * the same way.
  *
- * @param self this node
- * @param incarnation drawn when this node's folder was created
- * @param removed the incarnations of the folders that the cluster has removed, by node; thread-safe
+ * @param self this node's id
+ * @param incarnation the random id of this node's data directory
+ * @param removed a thread-safe map with the incarnations of the nodes that the cluster has removed,
+ *     by node id
  */
 record Handshake(
     int self, long incarnation, String clusterId, NodeLevel level, Map<Integer, Long> removed) {
@@ -54,7 +57,7 @@ record Handshake(
   }
 
   /**
-   * Why a greeting is refused; empty when it is accepted.
+   * Returns the reason why a hello is refused, or empty if it is accepted.
    *
    * @param expected the node that must be at the other end
    */
@@ -77,14 +80,14 @@ record Handshake(
     if (hello.getNode() != expected) {
       return Optional.of("node %d answered for node %d".formatted(hello.getNode(), expected));
     }
-    // It may have been given up as lost, and still believe in its groups' old members.
+    // A removed node may have been declared lost, and may still act on its groups' old memberships.
     if (Long.valueOf(hello.getIncarnation()).equals(removed.get(expected))) {
       return Optional.of("node %d was removed from the cluster".formatted(expected));
     }
     return Optional.empty();
   }
 
-  /** Whether the peer cannot speak the version that this node demands by now. */
+  /** Returns whether the peer does not support the version that this node currently requires. */
   boolean isOutdated(Hello hello) {
     return Math.max(hello.getProtocolVersion(), hello.getNewestVersion()) < level.level();
   }
@@ -99,7 +102,10 @@ record Handshake(
         .formatted(hello.getNode(), hello.getGeneration(), self, level.generation());
   }
 
-  /** Validates a greeting and records its level. Returns why it is refused, if it is. */
+  /**
+   * Validates a hello and records its feature level. Returns the reason for refusing it, or empty
+   * if it is accepted.
+   */
   Optional<String> accept(Hello hello, int expected) {
     Optional<String> error = validationError(hello, expected);
     if (error.isEmpty()) {

@@ -6,24 +6,27 @@ import dev.flotilla.proto.health.v1.HealthReport;
 import java.util.Optional;
 
 /**
- * What the program around a node measures of its health. Called on the network's threads; must not
- * block.
+ * The health monitoring hooks of the application that embeds a Raft node. The methods are called on
+ * the network threads, and must not block.
  */
 public interface HealthSource {
   HealthSource NONE = new HealthSource() {};
 
-  /** For the node's status. */
+  /** Returns the health report to include in the node's status. */
   default Optional<HealthReport> report() {
     return Optional.empty();
   }
 
   /**
-   * A balancer's heartbeat has arrived.
+   * Handles a balancer's heartbeat.
    *
-   * @param caller the same for all heartbeats of one call
+   * @param caller an id that is the same for all heartbeats of one gRPC stream
    */
   default void heard(long caller, BalancerReport report) {}
 
-  /** Requests have arrived from a client that passes no balancer. */
+  /**
+   * Observes requests from a client that connects to the node directly instead of through a
+   * balancer.
+   */
   default void heardDirectly(RequestBatch batch) {}
 }

@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Answers the heartbeats with which nodes and balancers measure their links to this node. */
+/**
+ * Answers the heartbeats with which nodes and balancers measure their links to this node. These are
+ * health probes, unrelated to Raft's heartbeats.
+ */
 final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
   private final HealthSource health;
   private final AtomicLong calls = new AtomicLong();
@@ -19,7 +22,7 @@ final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
     this.health = health;
   }
 
-  /** Otherwise a server that closes would wait for them. */
+  /** Completes the open streams, which would otherwise delay the server's shutdown. */
   void endStreams() {
     open.forEach(Call::onCompleted);
   }

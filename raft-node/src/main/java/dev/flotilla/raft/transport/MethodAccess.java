@@ -52,14 +52,15 @@ final class MethodAccess implements ServerInterceptor {
           row(PeerGrpc.getMessagesMethod(), NODE),
           row(PeerGrpc.getBulkMethod(), NODE),
           row(PeerGrpc.getPulsesMethod(), NODE),
-          // Leaders write the members of their groups to the group meta.
+          // Nodes are clients too: leaders record their groups' members in the metadata group.
           row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(ControlGrpc.getExchangeMethod(), NODE),
           row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
           row(LoadBoardsGrpc.getPostMethod(), BALANCER),
           row(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
           row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
-          // The driver asks for the status and moves replicas.
+          // The driver (the control loop on the metadata group's leader) runs on a node, and needs
+          // to read the status and change members.
           row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           row(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
           row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
@@ -118,6 +119,8 @@ final class MethodAccess implements ServerInterceptor {
   private final CallRules rules;
 
   /**
+   * Creates the interceptor.
+   *
    * @param adminFromAnywhere whether callers without a certificate may change the node and its
    *     groups from other machines
    */
@@ -131,7 +134,7 @@ final class MethodAccess implements ServerInterceptor {
     return Map.entry(method.getFullMethodName(), Set.of(roles));
   }
 
-  /** The caller of the call that is starting on this thread, for the audit log. */
+  /** Returns the caller of the call that is starting on this thread, for the audit log. */
   static String caller() {
     Attributes call = CallAttributes.current();
     String address = String.valueOf(call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
@@ -150,20 +153,20 @@ final class MethodAccess implements ServerInterceptor {
     return identities.isEmpty() ? host : identities.getFirst() + "@" + host;
   }
 
-  /** Empty without TLS. */
+  /** Returns the identities in the caller's certificate, or an empty list without TLS. */
   static List<CertificateIdentity> identities(Attributes call) {
     return CertificateIdentity.of(call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
   }
 
-  /** Whether the peer's certificate identifies it as this node. Always true without TLS. */
+  /** Returns whether the peer's certificate identifies it as this node. Always true without TLS. */
   static boolean isNode(Attributes call, String cluster, int node) {
     return call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
         || identities(call).contains(CertificateIdentity.node(cluster, node));
   }
 
   /**
-   * Whether the caller may change the group {@code meta}. The role client may not, because it could
-   * grant itself operator rights. Always true without TLS.
+   * Returns whether the caller may write to the metadata group. The {@code CLIENT} role may not,
+   * because it could grant itself operator permissions. Always true without TLS.
    */
   static boolean mayConfigure(Attributes call, String cluster) {
     return call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
@@ -197,7 +200,10 @@ final class MethodAccess implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  /** Without certificates, the driver on another machine is known only by what it asks for. */
+  /**
+   * Allows a membership change only if the control plane has planned it. Without certificates, a
+   * driver on another machine can be recognized only by what it requests.
+   */
   private <Q> ServerCall.Listener<Q> onlyIfOrdered(
       ServerCall<Q, ?> call, ServerCall.Listener<Q> service, Status denied) {
     return new ForwardingServerCallListener<>() {

@@ -42,9 +42,9 @@ public final class NodeServer implements AutoCloseable {
   /**
    * Starts the server.
    *
-   * @param listen port 0 for any free one
-   * @param layout the cluster as this node knows it; clients get it with the members of the node's
-   *     own groups
+   * @param listen the address to bind, where port 0 selects any free port
+   * @param layout the cluster's nodes, groups and slots as this node knows them; clients receive
+   *     this with the current members of the node's own groups
    * @param adminFromAnywhere whether callers on other machines may transfer leaderships and change
    *     members. With TLS their certificates decide
    * @throws IOException naming the address, when the port is in use or the host is not local
@@ -68,7 +68,10 @@ public final class NodeServer implements AutoCloseable {
         HealthSource.NONE);
   }
 
-  /** Starts a server that asks the rules about each request, and may have more services. */
+  /**
+   * Starts a server that checks each request against {@code rules}, and also serves the given extra
+   * services.
+   */
   public static NodeServer start(
       NodeAddress listen,
       Supplier<ClusterLayout> layout,
@@ -128,7 +131,7 @@ public final class NodeServer implements AutoCloseable {
     return String.valueOf(failure.getMessage());
   }
 
-  /** The caller of the call that is starting on this thread, for the audit log. */
+  /** Returns the caller of the call that is starting on this thread, for the audit log. */
   public static String caller() {
     return MethodAccess.caller();
   }
@@ -137,7 +140,7 @@ public final class NodeServer implements AutoCloseable {
     return port;
   }
 
-  /** Full names of all methods that this server answers. */
+  /** Returns the full names of all methods that this server answers. */
   Set<String> methods() {
     return server.getServices().stream()
         .flatMap(service -> service.getMethods().stream())
@@ -145,7 +148,7 @@ public final class NodeServer implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  /** Number of calls ended with an error, by gRPC status code. */
+  /** Returns the number of calls ended with an error, by gRPC status code. */
   public Map<Status.Code, AtomicLong> refusedCalls() {
     return refused.counts();
   }

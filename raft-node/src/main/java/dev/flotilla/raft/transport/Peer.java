@@ -11,8 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Another node: the streams to it and, while this node needs them, their dialers. Only the links
- * are thread-safe.
+ * The connections to one other node. There is a link for Raft messages, one for snapshots (bulk),
+ * and one for pulses, which are small liveness messages that log entries must not delay. While this
+ * node needs the peer, each link has a dialer that keeps it connected. Only the links are
+ * thread-safe.
  */
 final class Peer {
   private static final Logger log = LoggerFactory.getLogger(Peer.class);
@@ -25,13 +27,13 @@ final class Peer {
   private final PeerLink<MessageBatch> messages;
   private final PeerLink<BulkMessage> bulk;
 
-  /** Dialed only while the peer is distant. */
+  /** The link for pulses, which is dialed only if the peer is in another data centre. */
   private final PeerLink<MessageBatch> pulses;
 
   private final PeerDistance distance;
   private final Receiver receiver;
 
-  /** One for each link, or none. */
+  /** The dialers of the links, or an empty list while this node does not dial the peer. */
   private volatile List<PeerDialer<?>> dialers = List.of();
 
   Peer(
@@ -92,7 +94,10 @@ final class Peer {
     return distance.nanos();
   }
 
-  /** A pulse must not keep a leader whose entries have no connection. */
+  /**
+   * Sends a pulse. The pulse link is used only while the message link is up too, so that pulses
+   * cannot sustain a leader that is unable to send entries.
+   */
   void sendPulse(MessageBatch batch) {
     (pulses.isUp() && messages.isUp() ? pulses : messages).send(batch);
   }
@@ -133,7 +138,7 @@ final class Peer {
     dialers.forEach(PeerDialer::start);
   }
 
-  /** Ends the streams that this node dialed. Those that the peer dialed stay. */
+  /** Ends the streams that this node dialed, but not the streams that the peer dialed. */
   void stopDialing() {
     List<PeerDialer<?>> stopped = dialers;
     dialers = List.of();
@@ -147,7 +152,7 @@ final class Peer {
     return !dialers.isEmpty();
   }
 
-  /** Whether there is no stream to the peer and no dialer. */
+  /** Returns whether there is no stream to the peer and no dialer. */
   boolean isUnused() {
     return !isDialing() && messages.isUnused() && bulk.isUnused() && pulses.isUnused();
   }
@@ -177,7 +182,10 @@ final class Peer {
     dialers.forEach(dialer -> dialer.linkDown(pulses));
   }
 
-  /** The receiver is not notified, because snapshot transfers resume by themselves. */
+  /**
+   * Redials the snapshot link. The receiver is not notified, because snapshot transfers resume
+   * automatically.
+   */
   private void bulkDown() {
     dialers.forEach(dialer -> dialer.linkDown(bulk));
   }

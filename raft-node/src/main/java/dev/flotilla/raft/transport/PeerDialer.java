@@ -16,22 +16,22 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one stream to one peer connected. It dials again after a short back-off, so that a
- * restarted node is back quickly. Every attempt uses a new channel, so that gRPC adds no back-off
- * of its own and resolves names again.
+ * Keeps one stream to one peer connected. The dialer reconnects after a short back-off, so that a
+ * restarted node is back quickly. Every attempt uses a new channel, so that gRPC adds no further
+ * back-off and resolves names again.
  *
- * <p>Of two nodes that need each other, the one with the lower id dials first. The other one dials
- * later and less often. It must dial too: a joining node knows no member until one has contacted
- * it.
+ * <p>When two nodes need a connection, the one with the lower id dials first. The other one dials
+ * later and less often, but must dial too, because a joining node knows no member until one has
+ * contacted it.
  */
 final class PeerDialer<M extends MessageLite> {
   private static final long FIRST_PAUSE_NANOS = 15_000_000L;
   private static final long MAX_PAUSE_NANOS = 150_000_000L;
 
-  // A refused peer is likely to be refused again, so the next attempt waits longer.
+  // A refused handshake is likely to be refused again, so the next attempt waits longer.
   private static final long REFUSED_PAUSE_NANOS = 1_000_000_000L;
 
-  /** Time for the node with the lower id to connect first. */
+  /** How long the node with the higher id waits, so that the other node can connect first. */
   private static final long YIELD_NANOS = 300_000_000L;
 
   private static final long MAX_YIELD_NANOS = 1_000_000_000L;
@@ -79,7 +79,10 @@ final class PeerDialer<M extends MessageLite> {
     address = newAddress;
   }
 
-  /** Called when a stream to the peer has ended, whichever node dialed it, or has become wanted. */
+  /**
+   * Called when a stream to the peer has ended, whichever node dialed it, or when the link has
+   * become necessary.
+   */
   void linkDown(PeerLink<?> ended) {
     if (ended == link) {
       execute(this::dialIfIdle);
@@ -91,7 +94,7 @@ final class PeerDialer<M extends MessageLite> {
       return;
     }
     busy = true;
-    // Never in this call: linkDown is called under the link's lock.
+    // Always dial asynchronously, because the caller may hold the link's lock.
     later(dialsFirst ? 0 : backoff.nextNanos());
   }
 
@@ -108,7 +111,7 @@ final class PeerDialer<M extends MessageLite> {
       return;
     }
     if (link.isUp() || !wanted.getAsBoolean()) {
-      // A call of linkDown reports when that changes.
+      // The dialer is notified when either condition changes.
       busy = false;
       return;
     }
@@ -182,7 +185,10 @@ final class PeerDialer<M extends MessageLite> {
       incoming.begin(outgoing, end);
     }
 
-    /** Greets only once connected, so that a dial that hangs does not block the peer's stream. */
+    /**
+     * Starts the handshake only once connected, so that a dial that hangs does not block the peer's
+     * stream.
+     */
     private void onReady() {
       if (!connected) {
         connected = true;

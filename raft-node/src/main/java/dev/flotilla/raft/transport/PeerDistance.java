@@ -8,13 +8,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Finds out whether a peer is in another site, by pings that its event loop answers. One quick
- * answer proves that it is not, and ends the pings until the next connection. So neither a busy
- * machine nor a jammed link makes a near peer distant later. A release that answers no ping counts
- * as near. Thread-safe.
+ * Determines whether a peer is distant (in another data centre), by timing pings that the peer's
+ * network thread answers. One fast reply proves that the peer is near, and stops the pings until
+ * the next connection. So neither a busy machine nor a congested link can later make a near peer
+ * look distant. A peer whose release does not answer pings counts as near. Thread-safe.
  */
 final class PeerDistance {
-  /** So many slow answers in a row make a peer distant. The first of a cold JVM are always slow. */
+  /**
+   * The number of consecutive slow replies that make a peer distant. The first replies of a cold
+   * JVM are always slow.
+   */
   private static final int PROOFS = 8;
 
   private static final long PAUSE_MILLIS = 1_000;
@@ -28,28 +31,31 @@ final class PeerDistance {
   private RoundTrip roundTrip = new RoundTrip();
   private int answers;
 
-  /** When the ping was sent whose answer counts; 0 for none. */
+  /** The send time of the outstanding ping, or 0 if there is none. */
   private long awaited;
 
-  /**
-   * @param sender must not block
-   */
+  /** Creates an instance that sends its pings through {@code sender}, which must not block. */
   PeerDistance(Network network, Consumer<MessageBatch> sender) {
     this.network = network;
     this.sender = sender;
   }
 
-  /** The round trip to a distant peer, also while it is silent; otherwise 0. */
+  /**
+   * Returns the round-trip time to a distant peer, even an unresponsive one, or 0 for a near peer.
+   */
   long nanos() {
     return nanos;
   }
 
-  /** Whether the peer is distant, and has not failed to answer on its present connection. */
+  /**
+   * Returns whether to send the peer pulses (out-of-band heartbeats), which requires that it is
+   * distant and has not failed to answer pings on the current connection.
+   */
   boolean takesPulses() {
     return nanos > 0 && !isSilent;
   }
 
-  /** There is a new connection, maybe to another place. */
+  /** Restarts the measurement for a new connection, since the peer may have moved. */
   synchronized void measureAnew() {
     roundTrip = new RoundTrip();
     answers = 0;
@@ -61,8 +67,9 @@ final class PeerDistance {
   }
 
   /**
-   * The peer may have gone back to a release that takes a pulse for a heartbeat. Or it is only
-   * slow, so it keeps its distance, and with it the log that it needs.
+   * Stops pulses if no ping was answered on this connection, because the peer may have been
+   * downgraded to a release that mistakes a pulse for a regular heartbeat. The peer may also just
+   * be slow, so it remains distant, and leaders keep retaining the log entries that it needs.
    */
   private synchronized void noteSilence(RoundTrip ofConnection) {
     if (roundTrip == ofConnection && answers == 0) {
@@ -70,7 +77,7 @@ final class PeerDistance {
     }
   }
 
-  /** Also replaces a ping that a broken connection has lost. */
+  /** Sends a ping, which supersedes any outstanding ping that a broken connection may have lost. */
   synchronized void ping() {
     awaited = System.nanoTime() | 1;
     sender.accept(MessageBatch.newBuilder().setPing(awaited).build());
@@ -99,7 +106,7 @@ final class PeerDistance {
     try {
       var _ = network.nextLoop().schedule(task, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException networkClosed) {
-      // Nobody needs the figure any more.
+      // The network is closed, so the measurement is no longer needed.
     }
   }
 

@@ -16,10 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds at most one established stream of one type to one peer. A newer stream replaces an older
- * one, because a restarted peer may be back before the old connection's failure is noticed. But a
- * stream dialed by the node with the higher id does not replace one dialed by the other, so that
- * both keep the same stream when they dial at the same time.
+ * Holds at most one established stream of one type to one peer. A stream is established by a
+ * handshake in which each side sends a {@link Hello}. A newer stream replaces an older one, because
+ * a restarted peer may be back before the old connection's failure is noticed. But a stream dialed
+ * by the node with the higher id does not replace one dialed by the other, so that both keep the
+ * same stream when they dial at the same time.
  *
  * <p>Thread-safe. Streams run on different event loops; the lock orders the receiver's
  * notifications.
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class PeerLink<M extends MessageLite> {
   private static final Logger log = LoggerFactory.getLogger(PeerLink.class);
 
-  // A stream without a greeting is ended after this time.
+  // A stream without a hello from the peer is ended after this time.
   private static final long GREETING_TIMEOUT_MILLIS = 2_000;
 
   /**
@@ -44,11 +45,14 @@ final class PeerLink<M extends MessageLite> {
   private final long bufferBytes;
   private final Shared shared;
 
-  // Called under the lock; exactly one up precedes each down.
+  // Both callbacks run under the lock, and exactly one onUp precedes each onDown.
   private final Runnable onUp;
   private final Runnable onDown;
 
-  /** Gets what has nothing for the receiver. Never called under the lock. */
+  /**
+   * Handles messages that carry nothing for the receiver, such as pings. Never called under the
+   * lock.
+   */
   private final Consumer<M> onEmpty;
 
   private volatile @Nullable PeerStream<M> current;
@@ -101,7 +105,7 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /**
-   * Creates a stream that is not greeted yet. The caller must attach the outgoing half.
+   * Creates a stream whose handshake has not started. The caller must attach the outgoing half.
    *
    * @param dialed whether this node dialed it
    */
@@ -110,12 +114,12 @@ final class PeerLink<M extends MessageLite> {
     return new Incoming(new PeerStream<>(type, loop, bufferBytes, shared.stats), dialed);
   }
 
-  /** Whether no stream is open, greeted or not. */
+  /** Returns whether no stream is open, whether established or not. */
   synchronized boolean isUnused() {
     return open == 0;
   }
 
-  /** Why a stream cannot be established; empty when it can. */
+  /** Returns the reason why a stream cannot be established, or empty if it can. */
   private synchronized Optional<Status> refusalOf(Incoming stream) {
     if (closed) {
       return Optional.of(Status.UNAVAILABLE.withDescription("closing"));
@@ -130,8 +134,9 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /**
-   * Whether a dialed stream may greet. At the peer, its greeting would replace a working stream.
-   * Once it has greeted, the peer may establish it at any time, so it counts in {@link #refusalOf}.
+   * Returns whether a dialed stream may send its hello, which would replace a working stream at the
+   * peer. Once the hello is sent, the peer may establish the stream at any time, so {@link
+   * #refusalOf} takes it into account.
    */
   private synchronized boolean beginGreeting(Incoming stream) {
     if (closed || dialsEnded || established != null || !stream.counted) {
@@ -141,11 +146,13 @@ final class PeerLink<M extends MessageLite> {
     return true;
   }
 
-  /** Checks and answers a greeting under one lock, so that no dial of this node comes between. */
+  /**
+   * Checks and answers the peer's hello under one lock, so that no dial by this node can intervene.
+   */
   private synchronized Optional<Status> establish(Incoming incoming) {
     Optional<Status> error = refusalOf(incoming);
     if (error.isPresent()) {
-      // Without a greeting in return, the peer does not treat the stream as established.
+      // Without a hello in return, the peer does not treat the stream as established.
       return error;
     }
     incoming.greeted = true;
@@ -191,7 +198,7 @@ final class PeerLink<M extends MessageLite> {
     }
   }
 
-  /** Undoes {@link #endDialed} for the dials to come. */
+  /** Allows dialed streams again after {@link #endDialed}. */
   synchronized void allowDials() {
     dialsEnded = false;
   }
@@ -250,6 +257,8 @@ final class PeerLink<M extends MessageLite> {
     }
 
     /**
+     * Attaches the outgoing half and starts the handshake timeout.
+     *
      * @param end called once when the stream has ended
      */
     void begin(CallStreamObserver<M> outgoing, Runnable end) {
@@ -258,7 +267,7 @@ final class PeerLink<M extends MessageLite> {
       stream.loop().schedule(this::endUngreeted, GREETING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Whether the node with the lower id dialed it. */
+    /** Returns whether the node with the lower id dialed this stream. */
     boolean dialedByLowerId() {
       return dialed == shared.handshake.self() < peer;
     }
@@ -267,7 +276,7 @@ final class PeerLink<M extends MessageLite> {
       stream.wake();
     }
 
-    /** Sends this node's greeting. The dialing side greets first. */
+    /** Sends this node's hello. The dialing side sends first. */
     void greet() {
       if (dialed && !beginGreeting(this)) {
         end(Status.CANCELLED.withDescription("no longer needed"));
@@ -298,6 +307,7 @@ final class PeerLink<M extends MessageLite> {
       } else if (shared.handshake.isOutdated(greeting)) {
         refuse("node %d runs a release below the cluster's level".formatted(peer));
       } else if (shared.handshake.isOfOtherGeneration(greeting)) {
+        // The generation identifies the cluster's last restore from a backup.
         refuse(shared.handshake.otherGeneration(greeting));
       } else if (current == stream && type.count(message) > 0) {
         type.deliver(shared.receiver, peer, message);

@@ -14,7 +14,10 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Accepts streams from peers that dial this node. The first message names the peer. */
+/**
+ * The gRPC service that accepts streams from peers that dial this node. The first message of a
+ * stream identifies the peer.
+ */
 final class PeerService extends PeerGrpc.PeerImplBase {
   private static final int READY_BYTES = 256 << 10;
 

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outgoing half of one stream. gRPC would buffer without limit, so messages wait here until it
- * is ready. The queue is bounded in bytes and refuses messages beyond that (H54). Any thread may
- * offer; one event loop sends.
+ * The outgoing half of one gRPC stream to another node. gRPC would buffer without limit, so
+ * messages wait here until it is ready. The queue is bounded in bytes and refuses messages beyond
+ * that (hazard H54 in docs/internals/hazards.md). Any thread may offer; one event loop sends.
  */
 final class PeerStream<M extends MessageLite> {
   private final StreamType<M> type;
@@ -37,14 +37,14 @@ final class PeerStream<M extends MessageLite> {
     return loop;
   }
 
-  /** Called before all other methods. */
+  /** Attaches the gRPC stream. Must be called before all other methods. */
   void attach(CallStreamObserver<M> outgoing) {
     out = outgoing;
   }
 
   /**
-   * Sends the greeting before all queued messages, whatever the queue's limit. Called on the event
-   * loop, or before the stream is established.
+   * Sends the handshake message before all queued messages, whatever the queue's limit. Called on
+   * the event loop, or before the stream is established.
    */
   void greet(M greeting) {
     if (out != null && !ended) {
@@ -52,7 +52,7 @@ final class PeerStream<M extends MessageLite> {
     }
   }
 
-  /** Queues a message; false when the queue is full or the stream has ended. */
+  /** Queues a message. Returns false if the queue is full or the stream has ended. */
   boolean offer(M message) {
     int size = message.getSerializedSize();
     if (ended) {
@@ -92,7 +92,7 @@ final class PeerStream<M extends MessageLite> {
     }
   }
 
-  /** The connection is lost: drops and counts queued messages. */
+  /** Drops and counts the queued messages after the connection was lost. */
   void lost() {
     ended = true;
     execute(this::discard);

@@ -5,9 +5,9 @@ import dev.flotilla.raft.MemberChangeListener;
 import io.grpc.stub.ServerCallStreamObserver;
 
 /**
- * Sends the progress of a membership change to the operator. Steps are skipped while the operator
- * does not read; the end is always sent. When the operator disconnects, the change continues,
- * because it may be too late to revert it.
+ * Sends the progress of a membership change to the operator. Intermediate updates are skipped while
+ * the operator's client does not read; the final update is always sent. When the operator
+ * disconnects, the change continues, because it may be too late to revert it.
  */
 final class ProgressStream implements MemberChangeListener {
   private final ServerCallStreamObserver<ChangeMembersProgress> out;

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The balancers of a cluster are recorded nowhere, but each asks every node for its status at least
- * every five seconds. This remembers who did, and what a supervisor has reported in the same way.
- * Thread-safe.
+ * Discovers a cluster's balancers from their status requests, which each balancer sends to every
+ * node at least every five seconds. This class also keeps the failing background tasks that
+ * balancers and the process supervisor report in such requests. Thread-safe.
  */
 public final class RecentBalancers {
   /** A balancer that has stopped is listed for this long. */
@@ -29,7 +29,7 @@ public final class RecentBalancers {
   private List<FailingTask> ofSupervisor = List.of();
   private long supervisorNanos;
 
-  /** By address, the least recently seen first. */
+  /** The balancers by address, least recently seen first. */
   private final SequencedMap<String, Seen> seen = new LinkedHashMap<>();
 
   RecentBalancers(LongSupplier nanoTime) {
@@ -41,8 +41,8 @@ public final class RecentBalancers {
       ofSupervisor = Tasks.limited(request.getFailingTasksList());
       supervisorNanos = nanoTime.getAsLong();
     }
-    // Release 0.1 does not say who asks. Its balancers follow the events, as do its commands that
-    // keep watching.
+    // Release 0.1 does not identify the caller. Its balancers are recognized because they poll for
+    // events, although its command-line tools do so too in watch mode.
     Program caller = request.getCaller();
     if (request.hasCaller() ? !caller.getBalancer() : request.getEventsAfter() == 0) {
       return;

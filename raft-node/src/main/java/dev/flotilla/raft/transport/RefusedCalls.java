@@ -39,7 +39,10 @@ final class RefusedCalls extends ServerStreamTracer.Factory {
     return tracer;
   }
 
-  /** By gRPC status code. Every code that can be counted is present from the start. */
+  /**
+   * Returns the counts by gRPC status code. Every code that can be counted is present from the
+   * start.
+   */
   Map<Status.Code, AtomicLong> counts() {
     return Collections.unmodifiableMap(counts);
   }

@@ -10,8 +10,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
 /**
- * Ends a call before the first answer unless the server's certificate is that of the dialed node.
- * Otherwise a node could take another one's address and vote in its place.
+ * Cancels an outgoing gRPC call before its first response is delivered, unless the server's
+ * certificate is that of the dialed node. Otherwise a node could take another one's address and
+ * vote in its place.
  */
 record ServerIdentity(String cluster, int node) implements ClientInterceptor {
 

@@ -11,8 +11,10 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 
 /**
- * The differences between the kinds of stream between nodes. Each has its own connection, so that a
- * snapshot never delays a heartbeat, and entries never delay a pulse (H26).
+ * A kind of gRPC stream between two nodes: Raft messages, snapshots (bulk), or pulses (small
+ * liveness messages between data centres). Each kind has a separate connection, so that a snapshot
+ * never delays a heartbeat, and entries never delay a pulse (hazard H26 in
+ * docs/internals/hazards.md).
  */
 sealed interface StreamType<M extends MessageLite> {
 
@@ -20,9 +22,10 @@ sealed interface StreamType<M extends MessageLite> {
 
   M greeting(Hello hello);
 
-  /** The greeting, if the message is one. */
+  /** Returns the handshake's {@link Hello}, if the message contains one. */
   Optional<Hello> greetingIn(M message);
 
+  /** Returns the number of items for the receiver in the message, counting a keep-alive as one. */
   int count(M message);
 
   StreamObserver<M> open(Channel channel, StreamObserver<M> inbound);

@@ -2,7 +2,7 @@ package dev.flotilla.raft.transport;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counters of one transport. Thread-safe. */
+/** The traffic counters of a node's transport to its peers. Thread-safe. */
 public final class TransportStats {
   private final LongAdder sentMessages = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
@@ -31,13 +31,14 @@ public final class TransportStats {
   }
 
   /**
-   * Messages dropped because there was no connection, the queue was full, or they were too large.
+   * Returns the number of messages dropped because there was no connection, the queue was full, or
+   * they were too large.
    */
   public long droppedMessages() {
     return droppedMessages.sum();
   }
 
-  /** Streams that this node refused because of their greeting. */
+  /** Returns the number of streams that this node refused because of the peer's handshake. */
   public long refusals() {
     return refusals.sum();
   }

@@ -1,4 +1,7 @@
-/** gRPC streams between nodes, and the client and admin services. Callbacks only enqueue. */
+/**
+ * The RPC layer of a node: gRPC streams between nodes, and the client and admin services. The gRPC
+ * callbacks only enqueue work for the node's threads.
+ */
 @NullMarked
 package dev.flotilla.raft.transport;
 

@@ -12,15 +12,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the core's messages to the wire format and back. Payloads are wrapped, not copied, when
- * encoded.
+ * Converts Raft messages and entries to and from their protobuf wire format. Encoding wraps
+ * payloads instead of copying them.
  */
 public final class MessageCodec {
   private MessageCodec() {}
 
   /**
-   * @param incarnation of the sending replica (H50)
-   * @param groupMillis the group's time at the sender; 0 = unknown
+   * Encodes a message.
+   *
+   * @param incarnation the sending replica's random id, by which the receiver detects a replica
+   *     that lost its data (hazard H50 in docs/internals/hazards.md)
+   * @param groupMillis the group's replicated wall-clock time at the sender, or 0 if unknown
    */
   public static RaftMessage encode(int group, Message message, long incarnation, long groupMillis) {
     RaftMessage.Builder wire =
@@ -89,7 +92,7 @@ public final class MessageCodec {
         .build();
   }
 
-  /** Empty when its kind is unknown or its position invalid. */
+  /** Decodes an entry, or returns empty if its kind is unknown or its index or term is invalid. */
   public static Optional<Entry> decode(dev.flotilla.proto.raft.v1.Entry wire) {
     EntryKind kind = decode(wire.getKind());
     return kind == null || wire.getIndex() < 1 || wire.getTerm() < 1
@@ -112,15 +115,16 @@ public final class MessageCodec {
   }
 
   /**
-   * Like {@link #decode(RaftMessage)}, and also empty when the message names another sender or
-   * receiver than its stream: otherwise a node could vote in another node's name.
+   * Decodes like {@link #decode(RaftMessage)}, but also returns empty if the message's sender or
+   * receiver differs from that of its stream. Otherwise a node could vote in another node's name.
    */
   public static Optional<Message> decode(int from, int to, RaftMessage message) {
     return message.getFrom() == from && message.getTo() == to ? decode(message) : Optional.empty();
   }
 
   /**
-   * Empty when the body is unknown or malformed: the message is dropped and counted, as if lost.
+   * Decodes a message, or returns empty if its body is unknown or malformed. The caller counts such
+   * a message and treats it as lost.
    */
   public static Optional<Message> decode(RaftMessage message) {
     int from = message.getFrom();
@@ -187,7 +191,7 @@ public final class MessageCodec {
       index++;
       // Indexes must be consecutive, and terms never decrease along a log.
       if (kind == null
-          || index < 0 // past the largest number
+          || index < 0 // overflow
           || wire.getIndex() != index
           || wire.getTerm() < Math.max(1, lastTerm)
           || wire.getTerm() > term) {

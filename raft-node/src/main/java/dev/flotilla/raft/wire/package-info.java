@@ -1,6 +1,6 @@
 /**
- * Converts the core's messages to the wire format and back, and checks everything that arrives.
- * Knows nothing of streams, so that any transport can use it.
+ * Serialization of Raft messages: converts them to and from protobuf, and validates everything that
+ * arrives. This package does not depend on streams, so any transport can use it.
  */
 @NullMarked
 package dev.flotilla.raft.wire;

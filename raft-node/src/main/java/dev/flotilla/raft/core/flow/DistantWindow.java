@@ -1,12 +1,13 @@
 package dev.flotilla.raft.core.flow;
 
 /**
- * How many bytes one sender may have unanswered on a link to another site: as many as are delivered
- * in a round trip and 100 ms. More would only wait in the queues that all groups share.
+ * A delay-based congestion window for a link to another data centre. A sender may have as many
+ * bytes unacknowledged as the link delivers in one round trip plus 100 ms. More would only wait in
+ * the queues that all groups share.
  *
- * <p>Senders need not know of each other, because each sees the common queue in the time that its
- * answers take. Each may add {@link #MIN_BYTES} to what it has measured, so their shares become
- * equal. This is the rule of FAST TCP.
+ * <p>Senders need not know of each other, because each observes the shared queue through the
+ * latency of its acknowledgements. Each may add {@link #MIN_BYTES} to what it has measured, so
+ * their shares become equal. This is the rule of FAST TCP.
  */
 public final class DistantWindow {
   public static final int MIN_BYTES = 128 << 10;
@@ -19,17 +20,20 @@ public final class DistantWindow {
   }
 
   /**
-   * @param unansweredBytes when the answered message was sent, itself included
+   * Updates the window when a message is acknowledged.
+   *
+   * @param unansweredBytes the bytes in flight when the message was sent, including the message
+   *     itself
    */
   public void answered(long unansweredBytes, long tookNanos, long roundTripNanos) {
     long allowedNanos = roundTripNanos + QUEUE_NANOS;
     double share = (double) allowedNanos / Math.max(tookNanos, roundTripNanos);
     long fitting = MIN_BYTES + (long) (unansweredBytes * share);
-    // A timely answer to few bytes does not show that more would have been late.
+    // A timely acknowledgement of a few bytes does not show that more would have been late.
     bytes = tookNanos <= allowedNanos ? Math.max(bytes, fitting) : fitting;
   }
 
-  /** After a loss nothing is known of the link. */
+  /** Shrinks the window to its minimum, because the link's capacity is unknown after a loss. */
   public void reset() {
     bytes = MIN_BYTES;
   }

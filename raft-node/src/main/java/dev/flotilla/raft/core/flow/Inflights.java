@@ -3,22 +3,28 @@ package dev.flotilla.raft.core.flow;
 import java.util.ArrayDeque;
 
 /**
- * The appends sent to one follower and not yet acknowledged. Their number and bytes are limited, so
- * that a slow follower is not overloaded (thesis 10.2.2). A follower in another site gets more
- * appends, since each is under way for longer, but only the bytes of a {@link DistantWindow}.
+ * The sliding window of appends sent to one follower and not yet acknowledged. Their number and
+ * bytes are limited, so that a slow follower is not overloaded (Raft thesis §10.2.2). A distant
+ * follower (one in another data centre) may have more appends in flight, since each takes longer,
+ * but only as many bytes as its congestion window ({@link DistantWindow}) allows.
  *
  * <p>Each append records the heartbeat round that was current when it was sent. Messages between
- * two nodes keep their order, and a follower answers in order. So when a LATER round is answered
- * and the append is not, the append or its answer was lost.
+ * two nodes keep their order, and a follower replies in order. So when a <em>later</em> round is
+ * acknowledged and the append is not, the append or its reply was lost.
  *
  * <p>Invariant: {@code bytes} is the sum over the window; last indexes ascend.
  */
 public final class Inflights {
-  /** With the default limit, enough for 27,000 appends a second at 150 ms. */
+  /**
+   * The multiplier of the append limit for a distant follower. With the default limit, it allows
+   * 27,000 appends per second at a round-trip time of 150 ms.
+   */
   private static final long DISTANT_APPENDS_FACTOR = 16;
 
   /**
-   * @param unansweredBytes of the window when it was sent, with its own
+   * An append in flight.
+   *
+   * @param unansweredBytes the bytes in flight when the append was sent, including its own
    */
   private record Sent(long lastIndex, int bytes, long round, long atNanos, long unansweredBytes) {}
 
@@ -34,9 +40,7 @@ public final class Inflights {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * @param roundTripNanos to a follower in another site; otherwise 0
-   */
+  /** Sets the round-trip time, which is 0 unless the follower is distant. */
   public void setDistance(long roundTripNanos) {
     distanceNanos = roundTripNanos;
   }
@@ -50,7 +54,10 @@ public final class Inflights {
     return appends.size() >= limit || bytes >= maxBytes || room() <= 0;
   }
 
-  /** The bytes that the link has room for. An append may exceed them by its first entry. */
+  /**
+   * Returns how many more bytes the congestion window allows. The first entry of an append may
+   * exceed this limit.
+   */
   public long room() {
     return isDistant() ? distantWindow.bytes() - bytes : Long.MAX_VALUE;
   }
@@ -78,7 +85,7 @@ public final class Inflights {
     }
   }
 
-  /** Whether an append that was sent before {@code round} is still unanswered. */
+  /** Returns whether an append that was sent before {@code round} is still unacknowledged. */
   public boolean hasOlderThan(long round) {
     return !appends.isEmpty() && appends.getFirst().round < round;
   }

@@ -1,8 +1,9 @@
 package dev.flotilla.raft.core.flow;
 
 /**
- * Bytes of the entries that a leader has appended and not yet seen committed. Without a quorum they
- * would grow without limit (H52). Entries of earlier leaders do not count: those leaders limited
+ * Counts the bytes of the entries that a leader has appended and not yet seen committed. The count
+ * is used for backpressure, because without a quorum the backlog would grow without limit (hazard
+ * H52 in docs/internals/hazards.md). Entries of earlier leaders do not count: those leaders limited
  * them.
  *
  * <p>Invariant: {@code sizes} holds the entries {@code first .. first + count - 1}, {@code total}

@@ -1,6 +1,7 @@
 /**
- * Counts what a leader has under way, and limits it. These classes know only bytes, indexes and
- * times, and nothing of consensus.
+ * Flow control for Raft log replication: tracks and limits the data that a leader has in flight.
+ * These classes deal only with bytes, indexes and times, and do not depend on the consensus
+ * algorithm.
  */
 @NullMarked
 package dev.flotilla.raft.core.flow;
