@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * Writes many records to an engine in bounded memory. Records that come in key order give files
- * that do not overlap, which RocksDB need not merge. Index entries come in any order, so they are
- * gathered and sorted.
+ * Writes a large number of records to a storage engine in bounded memory. Records that arrive in
+ * key order produce non-overlapping files, which RocksDB need not merge. Index entries arrive in
+ * any order, so they are buffered and sorted.
  */
 final class BulkWriter implements KvEngine.KvWrites {
   private static final int BATCH_BYTES = 1 << 20;
   private static final int INDEX_BYTES = 32 << 20;
 
-  /** What the heap needs for an array and a reference to it. */
+  /** The heap overhead of an array and a reference to it. */
   private static final int OVERHEAD_BYTES = 24;
 
   private final KvEngine engine;

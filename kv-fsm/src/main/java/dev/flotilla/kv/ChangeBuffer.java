@@ -6,14 +6,16 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of keys in a circular buffer. As objects they would outlive garbage collections and cause
- * most of their pauses.
+ * A circular byte buffer of serialized key changes, which backs the watch history. If the changes
+ * were kept as objects, they would survive garbage collections and cause most of the pause time.
  *
- * <p>A position counts the bytes ever added. Changes are padded to eight bytes, so that no number
- * wraps around:
+ * <p>A position is an offset into the sequence of all bytes ever added. Each change is padded to a
+ * multiple of eight bytes, so that no numeric field straddles the end of the buffer. The fields and
+ * their sizes in bytes are as follows, where the index is the Raft log index and a value length of
+ * -1 means that there is no value:
  *
  * <pre>
- * index(8) revision(8) tag(1) key length(3) value length(4, -1 = none) key value padding size(4)
+ * index(8) revision(8) tag(1) key length(3) value length(4) key value padding size(4)
  * </pre>
  */
 final class ChangeBuffer {
@@ -23,13 +25,13 @@ final class ChangeBuffer {
   private static final int KEY = 24;
   private static final int TAG_SHIFT = 24;
 
-  /** Its capacity is a power of two, and doubles when needed. */
+  /** The storage, whose capacity is a power of two and doubles when needed. */
   private ByteBuffer buffer = ByteBuffer.allocate(256);
 
   private long first;
   private long end;
 
-  /** Encoded size of a change, in bytes. */
+  /** Returns the encoded size of a change, in bytes. */
   static int sizeOf(ByteString key, @Nullable ByteString value) {
     return sizeOf(key.size(), value == null ? 0 : value.size());
   }
@@ -47,7 +49,9 @@ final class ChangeBuffer {
   }
 
   /**
-   * @param tag 0 to 255, for the caller's use
+   * Appends a change.
+   *
+   * @param tag a number from 0 to 255 whose meaning the caller defines
    */
   void add(long index, ByteString key, long revision, @Nullable ByteString value, int tag) {
     int size = sizeOf(key, value);
@@ -75,12 +79,15 @@ final class ChangeBuffer {
     return index;
   }
 
-  /** Removes the changes of this log entry and of later ones. */
+  /** Removes the changes at or after the given log index. */
   void truncateFrom(long index) {
     end = find(index);
   }
 
-  /** The first change of this log entry or a later one. Most watchers are near the end. */
+  /**
+   * Returns the position of the first change at or after the given log index. The search runs
+   * backwards, because most watchers are near the end.
+   */
   long find(long index) {
     long position = end;
     while (position > first && index(previous(position)) >= index) {

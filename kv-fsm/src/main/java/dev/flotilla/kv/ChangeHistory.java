@@ -22,48 +22,59 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent key changes of a group, for watchers. Kept in memory only, so writes stay cheap. All
- * replicas apply the same entries, so a watcher can resume at any replica. After a restart the
- * history starts at the first replayed entry.
+ * The recent key changes of a group, from which watches are served. The history is kept only in
+ * memory, so that writes stay cheap. All replicas apply the same entries, so a watcher can resume
+ * at any replica. After a restart, the history begins at the first replayed entry.
  *
- * <p>A position is a log index. All changes of an entry share one position.
+ * <p>A watch position is a log index, which all changes of that entry share. A write may carry a
+ * <i>note</i>: opaque bytes for the watchers that request them. A key's <i>change revision</i> is
+ * the revision of the last change to its value or expiry. A <i>typed</i> key holds a Redis type
+ * other than a string.
  */
 final class ChangeHistory {
   private static final int MAX_PAGE_EVENTS = 1_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
-  /** A change's tag is the number of its key's type, and the following bits. */
+  /**
+   * The mask for the key's type number in a change's tag. The remaining bits are the flags below.
+   */
   private static final int TYPE = 0x0F;
 
   private static final int EXPIRED = 0x80;
   private static final int EVICTED = 0x40;
 
-  /** A hash has expired with its last field. */
+  /** Marks a Redis hash that was removed because its last field expired. */
   private static final int EMPTIED = EXPIRED | EVICTED;
 
-  /** It leaves the key's value as it is. Its own value is the note, which may be empty. */
+  /**
+   * Marks a note, which does not change the key's value. The stored value is the note's content,
+   * which may be empty.
+   */
   private static final int NOTE = 0x20;
 
-  /** A note follows it. */
+  /** Marks a change that is followed by a note. */
   private static final int NOTED = 0x10;
 
-  /** Of a change with a value, which no expiry has: that is a number of {@link LargeValues}. */
+  /**
+   * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared
+   * because an expiry never has a value.
+   */
   private static final int LARGE = EXPIRED;
 
   private final ChangeBuffer changes = new ChangeBuffer();
   private final int maxBytes;
   private final LargeValues largeValues;
 
-  /** The entry being applied, or the last one. */
+  /** The index of the entry being applied, or of the last one applied. */
   private long index;
 
   /** The history is complete from this index on. */
   private long oldest = 1;
 
-  /** The bits for the change that is being stored. */
+  /** The flags for the change that is being stored. */
   private int cause;
 
-  /** Of the last change, for the note that may follow it. */
+  /** The revision of the last change, for a note that may follow it. */
   private long lastRevision;
 
   ChangeHistory(int maxBytes, LargeValues largeValues) {
@@ -89,12 +100,15 @@ final class ChangeHistory {
     index = entryIndex;
   }
 
-  /** The entry being applied, or the last one. */
+  /** Returns the index of the entry being applied, or of the last one applied. */
   long index() {
     return index;
   }
 
-  /** Slots have arrived. Stored as a change of the empty key, which no client can write. */
+  /**
+   * Records that slots have migrated into this group. The marker is stored as a change of the empty
+   * key, which no client can write.
+   */
   void mark(MovedIn arrival) {
     add(ByteString.EMPTY, 0, arrival.toByteString(), 0);
   }
@@ -107,7 +121,8 @@ final class ChangeHistory {
     int reason = record.ownExpiryMillis() == record.expiresAtMillis() ? EXPIRED : EMPTIED;
     add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | reason);
     if (record.changeRevision() != record.revision()) {
-      // An expiry has no revision of its own. It counts as the one after the key's last change.
+      // An expiry is not assigned a revision, so it is reported at the revision after the key's
+      // last change.
       add(KeyCodec.userKey(recordKey), record.changeRevision() + 1, ByteString.EMPTY, NOTE);
     }
   }
@@ -121,14 +136,14 @@ final class ChangeHistory {
     }
   }
 
-  /** Watchers never see the value of a typed key. */
+  /** Records a write to a typed key, whose value watchers never see. */
   void putTyped(byte[] recordKey, long revision, ValueType type) {
     add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | cause);
   }
 
   /**
-   * The key has a change revision that no event of its value tells: only its expiry has changed, or
-   * an import has chosen the value's revision.
+   * Records a change revision that no value event reports, because only the key's expiry changed or
+   * an import supplied the value's revision.
    */
   void raiseChangeRevision(byte[] recordKey, long changeRevision) {
     if (cause == NOTED) {
@@ -139,7 +154,9 @@ final class ChangeHistory {
   }
 
   /**
-   * @param store changes the key at most once
+   * Runs a write, and records its note after it.
+   *
+   * @param store the write, which must change the key at most once
    */
   void withNote(byte[] recordKey, ByteString note, Runnable store) {
     cause = NOTED;
@@ -152,7 +169,7 @@ final class ChangeHistory {
     add(KeyCodec.userKey(recordKey), lastRevision, note, NOTE);
   }
 
-  /** The key that this removes is evicted. */
+  /** Runs a removal, and flags the resulting change as an eviction. */
   <T> T evicting(Supplier<T> remove) {
     cause = EVICTED;
     try {
@@ -176,7 +193,7 @@ final class ChangeHistory {
     changes.add(index, key, revision, value, tag);
   }
 
-  /** The newest and oldest readable positions. */
+  /** Returns a result with the newest and the oldest readable position. */
   QueryResult.Builder state() {
     return QueryResult.newBuilder()
         .setStatus(Status.STATUS_OK)
@@ -184,21 +201,26 @@ final class ChangeHistory {
         .setCompactRevision(oldest);
   }
 
-  /** Reads a page. It ends between two entries, unless one entry alone is larger than a page. */
+  /**
+   * Reads a page of events. The page ends at a log entry boundary, unless a single entry is larger
+   * than a page.
+   */
   QueryResult.Builder read(ReadEvents query) {
     if (query.getRevision() < oldest) {
       return state().setStatus(Status.STATUS_COMPACTED);
     }
     EventPage page = page(query);
-    // Clients that do not know types report a loss to their user, and retry any error in silence.
+    // Report an undeliverable entry as compacted. Clients without type support surface that to
+    // their user, but would silently retry any error.
     return page == null
         ? state().setStatus(Status.STATUS_COMPACTED).setCompactRevision(query.getRevision() + 1)
         : state().setEvents(page);
   }
 
   /**
-   * Null if the caller cannot be given its first entry: that writes a typed key and the caller does
-   * not know types, or a large value that is wanted is gone.
+   * Builds a page, or returns null if its first entry cannot be delivered. That happens if the
+   * entry writes a typed key and the client does not support types, or if a requested large value
+   * is no longer retained.
    */
   private @Nullable EventPage page(ReadEvents query) {
     KeyInterval interval =
@@ -209,7 +231,9 @@ final class ChangeHistory {
     int offset = 0;
     for (long at = changes.find(query.getRevision()); at < changes.end(); at = changes.next(at)) {
       if (has(at, NOTE) && !query.getWithNotes()) {
-        continue; // nor does it count, so that offsets mean the same at older replicas
+        // A skipped note does not advance the offset, so that offsets match those on replicas of
+        // older releases.
+        continue;
       }
       offset = changes.index(at) == entry ? offset + 1 : 0;
       entry = changes.index(at);
@@ -265,7 +289,9 @@ final class ChangeHistory {
     return has(position, LARGE) ? largeValues.get(stored.asReadOnlyByteBuffer().getLong()) : stored;
   }
 
-  /** Null if its value is wanted, and gone. */
+  /**
+   * Returns the event at a position, or null if its value was requested but is no longer retained.
+   */
   private @Nullable Event eventAt(long position, ByteString key, ReadEvents query) {
     KeyValue.Builder kv =
         KeyValue.newBuilder()

@@ -44,15 +44,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes one command. Never throws for any client input: every replica must give the same answer
- * (H30).
+ * Applies one command from the Raft log to a group's key-value state. No client input causes an
+ * exception, because every replica must produce the same result (H30 in docs/internals/hazards.md).
  *
- * <p>Checks run in this order: valid command; slot served now, when the command is applied, not
- * when it was sent; size limits; duplicate; lock; condition. Only the answer of the last check is
- * stored in the session. After the others, a retry fails again, or goes to the slot's owner.
+ * <p>The checks run in this order: the command is valid; the group serves the slot when the command
+ * is applied, regardless of when it was sent; the size limits hold; the command is not a duplicate;
+ * the key is not locked; the write's condition holds. Only a result that reaches the last check is
+ * stored in the client's session, which deduplicates retries. After an earlier check fails, a retry
+ * either fails again or goes to the slot's owner.
  */
 final class CommandExecutor {
-  /** Limits the answer that a session stores for a batch. */
+  /** Bounds the size of the result that a session stores for a batch. */
   private static final int MAX_BATCH_WRITES = 1_024;
 
   private final KvEngine engine;
@@ -67,7 +69,10 @@ final class CommandExecutor {
   private final MoveExecutor moves;
   private final QuotaSteps quotas;
 
-  /** False while commands of format 1 are executed. */
+  /**
+   * Whether sessions store a fingerprint (hash) of each command. False while replaying commands
+   * migrated from storage format 1, which had none.
+   */
   private boolean fingerprints = true;
 
   CommandExecutor(
@@ -92,9 +97,11 @@ final class CommandExecutor {
   }
 
   /**
-   * @param fromClient whether a client sent it. Clients may not assign or move slots, which takes
-   *     keys out of service
-   * @throws IllegalStateException for an own command that this version does not know
+   * Executes a serialized command.
+   *
+   * @param fromClient whether the command came from a client rather than a node. Clients may not
+   *     assign or migrate slots, because that takes keys out of service
+   * @throws IllegalStateException if a node's command is unknown to this release
    */
   MessageLite execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -143,7 +150,7 @@ final class CommandExecutor {
               ? invalid("clients may not raise limits")
               : raise(command.getRaiseValueLimit());
       case TICK -> {
-        // The entry's timestamp has advanced the clock.
+        // The entry's timestamp has already advanced the clock.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
           state.enableBackgroundExpiry();
         }
@@ -198,7 +205,10 @@ final class CommandExecutor {
     };
   }
 
-  /** A batch takes effect once as a whole, so what it has skipped stays skipped. */
+  /**
+   * Executes a batch of writes. The batch is deduplicated as a whole, so a retry does not run the
+   * writes that were skipped the first time.
+   */
   private CommandResult batch(Command command, Batch batch) {
     int slot = batch.getSessionSlot();
     if (slot < 0 || slot >= Slots.COUNT || batch.getCommandsCount() > MAX_BATCH_WRITES) {
@@ -228,7 +238,7 @@ final class CommandExecutor {
     return results.encode();
   }
 
-  /** A write after the checks that precede the one for duplicates. */
+  /** The outcome of the checks on a write that precede deduplication. */
   private sealed interface Write {}
 
   private record Accepted(int slot, ByteString key) implements Write {}
@@ -263,7 +273,10 @@ final class CommandExecutor {
     return lock == null ? new Accepted(slot, key) : new Locked(lock);
   }
 
-  /** A write that has taken effect before the lock was taken need not wait. */
+  /**
+   * Handles a write to a locked key. A retry of a write that was applied before the lock was taken
+   * gets its stored result and need not wait.
+   */
   private CommandResult meet(KeyLock lock, Command command) {
     CommandResult earlier = hasSession(command) ? earlier(command, lock.lock().getSlot()) : null;
     return earlier != null
@@ -271,6 +284,10 @@ final class CommandExecutor {
         : withEpoch(Status.STATUS_SLOT_MOVING).toBuilder().setLocked(lock.toProto()).build();
   }
 
+  /**
+   * Deduplicates a transaction's commit through the client's session in the primary slot of the
+   * two-phase commit (the "anchor" on the wire).
+   */
   private final class AnchorSession implements AnchorSteps.Answers {
     private final Command command;
     private final int anchor;
@@ -314,7 +331,8 @@ final class CommandExecutor {
 
   private static CommandResult result(Command command, SessionTable.Answer answer) {
     return switch (answer) {
-      // Fingerprints can collide, and those of format 1 match every command.
+      // Also compare the kind of command, because fingerprints can collide, and sessions from
+      // storage format 1 match every command.
       case SessionTable.Given given
           when BatchResult.isOfBatch(given.bytes()) != command.hasBatch()
               || TxnAnswer.isOfTransaction(given.bytes()) != command.hasCommit() ->
@@ -349,7 +367,8 @@ final class CommandExecutor {
   private CommandResult raise(RaiseValueLimit raise) {
     OwnedSlots table = state.slotTable();
     if (table.epoch() == 0) {
-      return invalid("it has no settings yet"); // the first assignment would undo this
+      // The first slot assignment would overwrite the raised limit.
+      return invalid("it has no settings yet");
     }
     if (Integer.compareUnsigned(raise.getMaxValueBytes(), ValueLimits.MAX_BYTES) > 0) {
       return invalid("the limit is out of range");

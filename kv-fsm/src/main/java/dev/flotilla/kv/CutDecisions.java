@@ -12,16 +12,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntFunction;
 
-/** The decisions of all groups at a cut, which tell a restore what to do with each lock. */
+/**
+ * The two-phase commit decisions of all groups at a backup's consistent cut (one log position per
+ * group). A restore uses them to commit or roll back each lock that was held at the cut.
+ */
 public final class CutDecisions {
   private final Map<Attempt, Set<SlotLock>> committed = new HashMap<>();
 
   private CutDecisions() {}
 
   /**
-   * Call it before {@link KvRestore#endTransactions} has changed any of the sources.
+   * Collects the decisions. Must be called before {@link KvRestore#endTransactions} modifies any of
+   * the sources.
    *
-   * @param source where the records of a slot are
+   * @param source returns the group state that holds a slot's records
    */
   public static CutDecisions of(IntFunction<Optional<KvCopy>> source) {
     CutDecisions cut = new CutDecisions();

@@ -7,15 +7,16 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.function.Predicate;
 
-/** The commands that a group still accepts when its disk is nearly full. */
+/** Classifies the commands that a group still accepts when its disk is nearly full. */
 final class FullDisk {
   private FullDisk() {}
 
   /**
-   * Deletes free disk space, and so do ticks, which remove expired keys, moves to others, and
-   * quotas. The steps that end a transaction count too: until they apply, its keys can be neither
-   * read nor deleted. So do the parts of a transaction that store no value, because a group cannot
-   * tell whether its checks guard deletes elsewhere.
+   * Returns whether the command frees disk space. Deletes, ticks (which remove expired keys),
+   * outgoing slot migrations and quota commands do. The steps that end a transaction also count,
+   * because its keys can be neither read nor deleted until they apply. So do transaction steps that
+   * store no value, because a group cannot tell whether their conditions guard deletes in other
+   * groups.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -31,8 +32,9 @@ final class FullDisk {
   }
 
   /**
-   * A new expiry writes its record again. Only the sender of a put knows that it takes something
-   * out of a collection.
+   * Returns whether the command writes data but helps to free space. One case is an expiry change,
+   * which rewrites the key's record. The other is a put that removes elements from a collection,
+   * which only the sender can know and flags with {@code makes_room}.
    */
   static boolean leadsToSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);

@@ -9,11 +9,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last changes of a group's keys, by which balancers keep their caches true. It is no part of
- * the replicated state. It runs only while somebody reads it, so followers pay nothing.
+ * The invalidation log (the "journal" on the wire): a bounded log of a group's recently changed
+ * keys, which balancers poll to keep their caches coherent. The log is not part of the replicated
+ * state. It is active only while it has readers, so it costs followers nothing.
  *
- * <p>The applier notes changes, and publishes them with the index of their batch. Any thread may
- * read what is published.
+ * <p>The apply thread stages changes, and publishes them with the Raft log index of their batch.
+ * Any thread may read published changes.
  */
 final class Journal implements RecordStore.KeyChanges {
   static final int MAX_CHANGES = 1 << 16;
@@ -23,21 +24,24 @@ final class Journal implements RecordStore.KeyChanges {
 
   private final int maxChanges;
 
-  // The applier's only.
+  // Accessed only by the apply thread.
   private long[] staged = NONE;
   private int stagedChanges;
 
-  // Written by the applier, under the monitor.
+  // Written by the apply thread while it holds this object's monitor.
   private boolean running;
   private long number;
   private long appliedIndex;
 
-  /** The hash and the revision of each change, at its position modulo the capacity. */
+  /**
+   * A ring buffer with the key hash and the revision of each change, indexed by position modulo the
+   * capacity.
+   */
   private long[] ring = NONE;
 
   private long end;
 
-  /** Where the last reader has left off. Guarded by this. */
+  /** The position that the most recent read reached. Guarded by this. */
   private long readUntil;
 
   Journal(int maxChanges) {
@@ -61,7 +65,7 @@ final class Journal implements RecordStore.KeyChanges {
     stagedChanges++;
   }
 
-  /** The state has applied this index. */
+  /** Publishes the staged changes, after the state machine has applied the given index. */
   void publish(long index) {
     if (running) {
       append(index);
@@ -71,7 +75,7 @@ final class Journal implements RecordStore.KeyChanges {
   private synchronized void append(long index) {
     long after = end + stagedChanges;
     if (after - readUntil > maxChanges) {
-      stop(); // no cursor could be continued
+      stop(); // Every reader has fallen too far behind to resume.
       return;
     }
     while (ring.length < 2 * Math.min(after, maxChanges)) {
@@ -90,7 +94,7 @@ final class Journal implements RecordStore.KeyChanges {
     return 2 * (int) (position % maxChanges);
   }
 
-  /** Forgets all changes. The next reader begins a journal with a new number. */
+  /** Discards all changes and deactivates the log. The next read restarts the log with a new id. */
   synchronized void stop() {
     running = false;
     ring = NONE;
@@ -98,7 +102,10 @@ final class Journal implements RecordStore.KeyChanges {
     stagedChanges = 0;
   }
 
-  /** For the applier, between two batches. */
+  /**
+   * Returns the changes after the cursor, activating the log if necessary. Must be called on the
+   * apply thread, between batches.
+   */
   synchronized JournalPage.Builder read(ReadJournal cursor, long index) {
     if (!running) {
       running = true;
@@ -109,7 +116,10 @@ final class Journal implements RecordStore.KeyChanges {
     return since(cursor);
   }
 
-  /** For any thread. Null if the journal does not run, or has not reached the index. */
+  /**
+   * Returns the changes after the cursor, or null if the log is inactive or has not reached the
+   * index. May be called from any thread.
+   */
   synchronized JournalPage.@Nullable Builder tryRead(ReadJournal cursor, long minIndex) {
     return running && appliedIndex >= minIndex ? since(cursor) : null;
   }

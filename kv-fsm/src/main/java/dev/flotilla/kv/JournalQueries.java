@@ -13,9 +13,13 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.slot.Slots;
 import java.util.Optional;
 
-/** Answers roll calls with the journal's changes, and with the records that a balancer lacks. */
+/**
+ * Serves the leader's side of a roll call, the ReadIndex-style quorum check with which a balancer
+ * validates its cache. A response contains the changed keys from the invalidation log (the
+ * "journal" on the wire), and the records that the balancer has requested for its cache.
+ */
 final class JournalQueries {
-  /** A larger value would push many others out of a balancer's cache. */
+  /** The largest cacheable value. A larger one would evict many others from a balancer's cache. */
   private static final int MAX_VALUE_BYTES = 16 << 10;
 
   private static final int MAX_RECORDS = 4_096;
@@ -25,7 +29,7 @@ final class JournalQueries {
   private static final JournalRecord ABSENT = without(JournalRecord.State.STATE_ABSENT);
   private static final JournalRecord TOO_LARGE = without(JournalRecord.State.STATE_TOO_LARGE);
 
-  /** A request that names no key is never larger. */
+  /** The maximum size of a request that lists no keys. */
   private static final int MAX_CURSOR_BYTES = 80;
 
   private final KvState state;
@@ -40,7 +44,10 @@ final class JournalQueries {
     return JournalRecord.newBuilder().setState(reason).build();
   }
 
-  /** For any thread, so it reads no record. */
+  /**
+   * Serves the request if that is possible without reading records, or returns empty. May be called
+   * from any thread.
+   */
   Optional<byte[]> tryAnswer(byte[] bytes, long minIndex) {
     ReadJournal request =
         bytes.length > MAX_CURSOR_BYTES ? null : Messages.parse(ReadJournal.parser(), bytes);
@@ -77,7 +84,10 @@ final class JournalQueries {
     return encode(page);
   }
 
-  /** The records that it fetches count only here, when the cache has served them. */
+  /**
+   * Adds the reads that the balancer's cache has served to the load statistics. Fetching a record
+   * into the cache is not counted separately.
+   */
   private void countServed(ReadJournal request) {
     if (request.getServedKeys() > 0) {
       state.countCachedReads(request.getServedKeys(), request.getServedSlotsList());
@@ -85,13 +95,18 @@ final class JournalQueries {
   }
 
   private byte[] encode(JournalPage.Builder page) {
+    // The flags tell the balancer whether keys are reserved for a transaction ("claims"), and
+    // whether to report cache hits ("uses") for LRU eviction.
     return page.setHasClaims(!state.claims().isEmpty())
         .setWantsUses(state.quotas().followsReads())
         .build()
         .toByteArray();
   }
 
-  /** Only the time of an entry lets a key count as absent, because a majority has seen that. */
+  /**
+   * Reads a key's record. Expiry is judged only by the log entries' timestamps, because a majority
+   * has seen that time.
+   */
   private JournalRecord read(ByteString key) {
     int slot = Slots.of(key);
     if (key.isEmpty() || !state.serves(slot)) {

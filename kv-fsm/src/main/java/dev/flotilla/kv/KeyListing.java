@@ -28,24 +28,34 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists one page of keys from the ordered key index. The page limits bound the work, so a listing
- * cannot delay applies for long.
+ * cannot delay the applying of log entries for long. A page ends before a key that is blocked by a
+ * transaction's lock or intent (provisional write).
  *
- * <p>Records lie by slot, so each costs a read of its own. A list of names needs only the indexes.
+ * <p>Records are stored by slot and not in key order, so each costs a separate read. A listing of
+ * names alone needs only the indexes.
  */
 final class KeyListing {
   private static final int MAX_KEYS = 1_000;
   private static final int MAX_BYTES = 1 << 20;
 
-  /** A record without a summary is read with its value, whether the value is listed or not. */
+  /**
+   * Bounds the bytes read per page. Unless a record has a summary (a separate copy of its
+   * metadata), its value is read even if it is not listed.
+   */
   private static final int MAX_READ_BYTES = 8 << 20;
 
-  /** A page ends after skipping this many keys that lack the list's infix. */
+  /**
+   * A page ends after skipping this many keys that do not contain the requested infix (substring).
+   */
   private static final int MAX_SKIPPED_KEYS = 4_096;
 
-  /** The start of a longer infix is selective enough, and bounds the work for each key. */
+  /**
+   * The length to which an infix is truncated. This many bytes are selective enough, and bound the
+   * work per key.
+   */
   private static final int MAX_INFIX_BYTES = 32;
 
-  /** After this many records, their size tells how many more the page will read. */
+  /** The number of records whose size is sampled to estimate how many more to prefetch. */
   private static final int SAMPLE_KEYS = 8;
 
   private final KvEngine engine;
@@ -61,7 +71,10 @@ final class KeyListing {
   /** User keys in the range. If {@code truncated}, the last one starts the next page. */
   private final java.util.List<ByteString> names = new ArrayList<>();
 
-  /** Includes each record of the page whose expiry is due; null if the page reads them all. */
+  /**
+   * The keys of expired records, including all those in this page, or null if each record must be
+   * read to check its expiry.
+   */
   private @Nullable Set<ByteString> due;
 
   private int skippedKeys;
@@ -149,8 +162,10 @@ final class KeyListing {
   }
 
   /**
-   * The retry passes the locks with higher numbers. Other keys of the slot may have such locks by
-   * now, and those may have committed, so the number is the slot's present revision.
+   * Describes the lock that blocks a listing. The client's retry ignores locks whose number (the
+   * slot's revision at prepare) is higher than the one reported. Other keys of the slot may already
+   * have newer locks whose transactions have committed, so the slot's current revision is reported
+   * instead of this lock's number.
    */
   static LockedKey.Builder met(KvState state, KeyLock lock) {
     LockedKey.Builder met = lock.toProto().toBuilder();
@@ -159,9 +174,10 @@ final class KeyListing {
   }
 
   /**
-   * The first lock that the page must not pass. Its key may be absent, and so in no index.
+   * Returns the first lock that blocks the page, or null. The lock table is searched because a
+   * locked key may not exist yet, and so be in no index.
    *
-   * @param end of the page, exclusive; null = none
+   * @param end the exclusive end of the page, or null if unbounded
    */
   private @Nullable KeyLock firstLock(@Nullable ByteString end) {
     for (KeyLock lock : state.locks().from(range.start())) {
@@ -175,7 +191,10 @@ final class KeyListing {
     return null;
   }
 
-  /** Null if there are so many that reading the page's records costs less. */
+  /**
+   * Returns the keys of expired records from the expiry index, or null if there are so many that
+   * reading the page's records is cheaper.
+   */
   private @Nullable Set<ByteString> dueRecords(int pageKeys) {
     java.util.List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, pageKeys);
     if (entries.size() == pageKeys) {
@@ -192,7 +211,11 @@ final class KeyListing {
     return state.counters().due().noneDueBetween(first, last, records.expiry(), nowMillis);
   }
 
-  /** A lock or a move takes an expired key out of the expiry index, and leaves its record. */
+  /**
+   * Returns whether the key is known to be unexpired without reading its record. Locks and slot
+   * migrations must be ruled out, because they leave an expired record in place after it is removed
+   * from the expiry index.
+   */
   private boolean isKnownToBeLive(int slot, ByteString name, byte[] recordKey) {
     return due != null
         && !due.contains(UnsafeByteOperations.unsafeWrap(recordKey))
@@ -207,7 +230,10 @@ final class KeyListing {
         .toList();
   }
 
-  /** Collects keys only: a scan visitor must not read records. */
+  /**
+   * Collects one key from the index. Records are read later, because a scan visitor must not read
+   * them.
+   */
   private boolean collect(byte[] key) {
     if (!hasInfix(key) && ++skippedKeys <= MAX_SKIPPED_KEYS) {
       return true;
@@ -221,12 +247,17 @@ final class KeyListing {
     return !truncated;
   }
 
-  /** Latin-1 maps each byte to one character, and the search in strings is vectorized. */
+  /**
+   * Returns whether the key contains the infix. Strings are used because their search is
+   * vectorized, and Latin-1 maps each byte to one character.
+   */
   private boolean hasInfix(byte[] key) {
     return infix.isEmpty() || new String(key, StandardCharsets.ISO_8859_1).contains(infix);
   }
 
-  /** Adds a key unless it has expired or its slot is not served. False if the page is full. */
+  /**
+   * Adds a key unless it has expired or its slot is not served. Returns false if the page is full.
+   */
   private boolean add(ByteString name) {
     if (readBytes >= MAX_READ_BYTES) {
       return false;
@@ -237,7 +268,8 @@ final class KeyListing {
     }
     byte[] recordKey = KeyCodec.data(slot, name);
     if (isKnownToBeLive(slot, name, recordKey)) {
-      result.addKeys(KeyInfo.newBuilder().setKey(name)); // collect has limited the names' bytes
+      // collect() has already bounded the total size of the names.
+      result.addKeys(KeyInfo.newBuilder().setKey(name));
       return true;
     }
     DataRecord record = records.data(recordKey);

@@ -19,20 +19,21 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Answers one {@link SizeStep}. It reads slot by slot, as the records lie, which costs far less
- * than a read for each name of the ordered index. A step is short, because the group applies
- * nothing meanwhile.
+ * Executes one {@link SizeStep} of a storage usage scan, which sums key sizes by key prefix (a
+ * "folder" on the wire) and finds the largest keys. Records are read slot by slot in storage order,
+ * which is far cheaper than one lookup per key of the ordered index. Each step is short, because
+ * the group applies no log entries while it runs.
  */
 final class KeySizes {
   private static final int MAX_RECORDS = 4_096;
 
-  /** Starting to read a slot costs about as much as reading this many records. */
+  /** Seeking to a slot costs about as much as reading this many records. */
   private static final int RECORDS_PER_SEEK = 8;
 
   private static final int MAX_READ_BYTES = 4 << 20;
   private static final int MAX_FOLDERS_BYTES = 64 << 10;
 
-  /** About what a folder takes in the answer beside its name. */
+  /** The approximate size of a prefix's entry in the response, excluding its name. */
   private static final int FOLDER_BYTES = 16;
 
   private static final int MAX_LARGEST = 100;
@@ -86,7 +87,8 @@ final class KeySizes {
       }
       byte[] end = KeyCodec.data(slot, step.getTo());
       if (step.getTo().isEmpty()) {
-        end[end.length - 1]++; // the next kind of record
+        // Scan up to the slot's next record kind, which follows all its data records.
+        end[end.length - 1]++;
       }
       if (step.getTo().isEmpty() || RangeOrder.BYTES.compare(from, step.getTo()) < 0) {
         engine.scan(KeyCodec.data(slot, from), end, this::visit);

@@ -20,7 +20,11 @@ import dev.flotilla.proto.operation.CommandOperation;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates operations on the keys of a group, and stores their writes. */
+/**
+ * Evaluates single-key operations against a group's state, checks quotas, and stores the resulting
+ * writes. Each write is also added to the watch history, together with its note (opaque bytes that
+ * a client attaches for watchers), if any.
+ */
 final class KeyValues implements TxnGroup {
   private final KvState state;
   private final RecordStore records;
@@ -31,7 +35,9 @@ final class KeyValues implements TxnGroup {
   }
 
   /**
-   * @param isNew whether the key is known to have no record
+   * Evaluates an operation and stores its write.
+   *
+   * @param isNew whether the key is known to have no record, which saves a read
    */
   KeyResult execute(KeyOperation operation, Command command, int slot, boolean isNew) {
     byte[] key = KeyCodec.data(slot, operation.description().key(command));
@@ -57,7 +63,7 @@ final class KeyValues implements TxnGroup {
     return after != null && QuotaLedger.addedBytes(key, before.live(), after) > 0;
   }
 
-  /** Executes the delete of an eviction. */
+  /** Executes a delete, and reports it to watchers as an eviction. */
   CommandResult evict(Command delete, int slot) {
     KeyOperation operation = Objects.requireNonNull(KeyOperations.of(delete));
     return state.history().evicting(() -> execute(operation, delete, slot, false)).toProto();
@@ -80,7 +86,8 @@ final class KeyValues implements TxnGroup {
     DataRecord stored = before.stored();
     DataRecord record = write.record();
     if (stored != null && before.live() == null) {
-      state.history().expire(key, stored); // it has expired and was not swept yet
+      // The old record has expired, but the expiry sweep has not removed it yet.
+      state.history().expire(key, stored);
     }
     records.replaceKey(key, stored, record);
     if (!write.isEvent()) {

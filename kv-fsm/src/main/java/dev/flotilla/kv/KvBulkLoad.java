@@ -22,8 +22,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the first states of a cluster's groups from keys that arrive in any order. Records and
- * index entries are sorted on disk first, so each engine is written once, in key order.
+ * Bulk-loads the initial state of a cluster's groups from keys that arrive in any order. Records
+ * and index entries go through an external sort, so each storage engine is written once, in key
+ * order. A collection is loaded as a root record and its parts (sub-records, such as the pages of
+ * its B+tree).
  */
 public final class KvBulkLoad implements AutoCloseable {
   private final Function<String, ExternalSorter> sorters;
@@ -31,12 +33,17 @@ public final class KvBulkLoad implements AutoCloseable {
   private final long revision;
   private final ExternalSorter records;
 
-  /** How many part ids each slot has used. The ids count from 1, far below all later revisions. */
+  /**
+   * The number of part ids that each slot has used. The ids count from 1, far below the revisions
+   * from which later ids are derived.
+   */
   private final int[] partIds = new int[Slots.COUNT];
 
   private long bytes;
 
   /**
+   * Creates a loader.
+   *
    * @param sorters creates a sorter whose file has the given name
    * @param revision the revision that every key gets
    */
@@ -49,21 +56,27 @@ public final class KvBulkLoad implements AutoCloseable {
   }
 
   /**
-   * Begins a key. A key that is never {@linkplain NewKey#finish finished} leaves nothing behind.
+   * Starts adding a key. A key that is never {@linkplain NewKey#finish finished} is discarded with
+   * its parts.
    */
   public NewKey begin(ByteString name) {
     return new NewKey(name);
   }
 
-  /** The size of all records so far, which is what {@link #build} reports as its progress. */
+  /**
+   * Returns the size of all records added so far, which is the total of the progress that {@link
+   * #build} reports.
+   */
   public long bytes() {
     return bytes;
   }
 
   /**
-   * Fills a group's empty engine. Groups must be built in ascending order, after the last key.
+   * Fills a group's empty engine. Groups must be built in ascending order, after all keys have been
+   * added.
    *
-   * @param duplicates gets the name of each key that a later one with the same name has replaced
+   * @param duplicates receives the name of each key that was replaced by a later key with the same
+   *     name
    */
   public void build(
       int group,
@@ -95,7 +108,7 @@ public final class KvBulkLoad implements AutoCloseable {
     restore.finish(state);
   }
 
-  /** Uses up a group's records as {@link #build} does, but only names the duplicates. */
+  /** Consumes a group's records like {@link #build}, but only reports the duplicates. */
   public void findDuplicates(int group, Consumer<ByteString> duplicates) {
     Deduplicator unique = new Deduplicator((_, _) -> {}, duplicates);
     records.drain(group, (key, value) -> unique.add(key, RecordKind.of(key).parse(value)));
@@ -125,8 +138,10 @@ public final class KvBulkLoad implements AutoCloseable {
     }
 
     /**
+     * Completes the key by adding its main record.
+     *
      * @param value a string, or the root of a collection
-     * @param expiresAtMillis 0 = never
+     * @param expiresAtMillis the expiry time, or 0 if the key never expires
      */
     public void finish(ValueType type, ByteString value, long expiresAtMillis) {
       long expiry = Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
@@ -142,8 +157,9 @@ public final class KvBulkLoad implements AutoCloseable {
   }
 
   /**
-   * Keeps the last of the sorted records with one key, and drops the parts that no remaining key
-   * owns. A slot's keys sort before its parts, so the owners are known in time.
+   * Keeps only the last of the sorted records that share a key, and drops the parts that no
+   * remaining key owns. A slot's keys sort before its parts, so the owners are known when the parts
+   * arrive.
    */
   private static final class Deduplicator {
     private final BiConsumer<byte[], RecordValue> sink;

@@ -21,8 +21,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.LongStream;
 
 /**
- * Reads the stored state of a group that is not running, for a restore. Make a new one after the
- * engine's content has changed.
+ * Reads the stored state of a group that is not running, for a restore. The state may be from the
+ * middle of a move (slot migration), whose slots are frozen (owned but not served) during the
+ * handover. Create a new instance after the engine's content has changed.
  */
 public final class KvCopy {
   private static final byte[] EMPTY = new byte[0];
@@ -35,13 +36,16 @@ public final class KvCopy {
     this.state = new KvState(engine, 0);
   }
 
-  /** Whether a node's own command ends the ownership of frozen slots, whose records then go. */
+  /**
+   * Returns whether an internal command gives up the ownership of frozen slots, after which their
+   * records are deleted.
+   */
   public static boolean isRelease(byte[] command) {
     MoveCommand step = MoveExecutor.parse(command);
     return step != null && step.hasRelease();
   }
 
-  /** The slots that the group owns, including frozen ones. */
+  /** Returns the slots that the group owns, including frozen ones. */
   public BitSet owned() {
     BitSet owned = new BitSet();
     state.slotTable().forEachOwned(owned::set);
@@ -52,7 +56,9 @@ public final class KvCopy {
     return state.serves(slot);
   }
 
-  /** The slots of which the group has every record, as of some moment in the slot's history. */
+  /**
+   * Returns the slots for which the group has all records, as of some point in each slot's history.
+   */
   public BitSet complete() {
     BitSet complete = owned();
     Transfers moves = state.transfers();
@@ -65,26 +71,32 @@ public final class KvCopy {
     return complete;
   }
 
-  /** The slots that wait for the decision of a move out of the group. */
+  /** Returns the slots that are waiting for an outgoing move to commit or abort. */
   public BitSet frozen() {
     Transfer outgoing = state.transfers().outgoing();
     return outgoing.phase() == Phase.FROZEN ? (BitSet) outgoing.slots().clone() : new BitSet();
   }
 
-  /** Whether nothing is left of any move. */
+  /** Returns whether no move has left unfinished work in this state. */
   boolean isSettled() {
     return state.transfers().outgoing().slots().isEmpty()
         && state.transfers().incoming().slots().isEmpty()
         && !state.deferred().canResume();
   }
 
-  /** Rises with every write to the slot, in whichever group. */
+  /**
+   * Returns the slot's revision, which increases with every write to the slot, even across moves
+   * between groups.
+   */
   public long revisionOf(int slot) {
     byte[] record = engine.get(KeyCodec.slot(slot));
     return record == null ? 0 : RecordFormat.slotRevision(record);
   }
 
-  /** The highest of the log index, the epoch and the revisions of the complete slots. */
+  /**
+   * Returns the maximum of the applied index, the slot table's epoch and the revisions of the
+   * complete slots.
+   */
   public long highestNumber() {
     return LongStream.concat(
             LongStream.of(state.applied().index(), epoch()),
@@ -105,7 +117,10 @@ public final class KvCopy {
     return state.clockMillis();
   }
 
-  /** Includes the keys of slots that are not served, and expired keys that are still stored. */
+  /**
+   * Returns the number of keys, including those in unserved slots and expired keys that are still
+   * stored.
+   */
   public long keys() {
     return state.keys();
   }
@@ -114,24 +129,26 @@ public final class KvCopy {
     return state.keyBytes();
   }
 
-  /** Includes those of slots that are not served. */
+  /** Returns the number of keys locked by transactions, including those in unserved slots. */
   public int lockedKeys() {
     return state.locks().lockedKeys();
   }
 
-  /** Includes those of slots that are not served. */
+  /**
+   * Returns the number of stored transaction commit decisions, including those in unserved slots.
+   */
   public int decisions() {
     return state.locks().decisions().size();
   }
 
-  /** Sizes of a key and of a value, in bytes. */
+  /** The sizes of a key and of a value, in bytes. */
   public record Sizes(long key, long value) {
     public Sizes max(Sizes other) {
       return new Sizes(Math.max(key, other.key), Math.max(value, other.value));
     }
   }
 
-  /** The sizes of the longest key and the largest value. Reads every record. */
+  /** Returns the sizes of the longest key and the largest value. This method reads every record. */
   public Sizes largest() {
     Sizes[] largest = {new Sizes(0, 0)};
     scan(
@@ -160,14 +177,17 @@ public final class KvCopy {
         (key, value) -> visitor.test(KeyCodec.userKey(key), DataRecord.parse(value)));
   }
 
-  /** Returns one part of a collection; empty if the collection has no such part. */
+  /**
+   * Returns one part (a sub-record, such as a B+tree page) of a collection, or empty bytes if there
+   * is no such part.
+   */
   public ByteString part(int slot, DataRecord root, long number) {
     byte[] stored =
         root.parts() == null ? null : engine.get(KeyCodec.part(slot, root.parts(), number));
     return stored == null ? ByteString.EMPTY : PartRecord.parse(stored).content();
   }
 
-  /** How many stored keys have a deadline at this time or before. */
+  /** Returns the number of stored keys that expire at or before the given time. */
   public long expiredBy(long millis) {
     long[] count = {0};
     int recordAt = RecordKeys.expiry(0, EMPTY).length;
@@ -183,8 +203,9 @@ public final class KvCopy {
   }
 
   /**
-   * Copies the records of slots into an engine that holds nothing but such copies, in place of
-   * earlier ones. Only {@link #revisionOf} and {@link KvRestore#build} can use that engine.
+   * Copies the records of the slots into a scratch engine that holds only such copies, replacing
+   * earlier copies of the same slots. Only {@link #revisionOf} and {@link KvRestore#build} can use
+   * that engine.
    */
   public void save(BitSet slots, KvEngine into) {
     BulkWriter writer = new BulkWriter(into);
@@ -202,12 +223,15 @@ public final class KvCopy {
     writer.finish();
   }
 
-  /** It needs no index, so it works on the copies of {@link #save} too. */
+  /**
+   * Visits a slot's transaction commit decisions. The scan needs no index, so it also works on the
+   * copies made by {@link #save}.
+   */
   void scanDecisions(int slot, KvEngine.Visitor visitor) {
     engine.scan(KeyCodec.firstDecision(slot), KeyCodec.fence(slot), visitor);
   }
 
-  /** Visits the records of the slots from one (inclusive) to another (exclusive). */
+  /** Visits the records of the slots in {@code [fromSlot, toSlot)}. */
   void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
     engine.scan(RecordKeys.allocate(fromSlot, 0), RecordKeys.allocate(toSlot, 0), visitor);
   }

@@ -5,13 +5,14 @@ import java.util.List;
 import java.util.function.IntSupplier;
 
 /**
- * Initial slots and settings of a group. The first leader proposes them ({@link
- * KvStateMachine#wake()}) until the group has an assignment; only the assignment in the log is
- * valid.
+ * The initial slots and settings of a group's state machine. The leader proposes them ({@link
+ * KvStateMachine#wake()}) until the group has a slot assignment; only the assignment in the Raft
+ * log is authoritative.
  *
- * @param genesisEpoch epoch of the first slot table; 0 = the group proposes none
- * @param genesisSlots must not overlap
- * @param level the cluster's feature level, as far as this node knows it
+ * @param genesisEpoch the epoch (version) of the initial slot table, or 0 to propose no assignment
+ * @param genesisSlots the initial slot ranges, which must not overlap
+ * @param level supplies the feature level (the cluster-wide version that enables new formats), as
+ *     far as this node knows it
  */
 public record KvOptions(
     long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings, IntSupplier level) {
@@ -30,7 +31,10 @@ public record KvOptions(
     this(genesisEpoch, genesisSlots, KvSettings.DEFAULT);
   }
 
-  /** For a group that joins a running cluster, and gets its slots by moves. */
+  /**
+   * Returns the options for a group that joins a running cluster and receives its slots by
+   * migration.
+   */
   public static KvOptions withoutSlots(KvSettings settings) {
     return new KvOptions(1, List.of(), settings);
   }

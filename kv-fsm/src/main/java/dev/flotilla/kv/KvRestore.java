@@ -28,14 +28,18 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
- * Makes the first state of a group from the slots of old ones. Keys keep their revisions, and
- * sessions are kept. No move is under way. Locks and decisions stay until {@link #endTransactions}.
+ * Builds the initial state of a restored group from the slots of the backed-up groups. Keys keep
+ * their revisions, client sessions are preserved, and no move (slot migration) is in progress
+ * afterwards. The locks and commit decisions of two-phase commits remain until {@link
+ * #endTransactions} is called.
  *
- * @param origin the position of the state. Its index also becomes the revision of every slot, so it
- *     must be above every revision that the slots ever had
- * @param slots that the group owns
- * @param ttlShiftMillis added to the deadline of every key that had not expired
- * @param lastMoveId steps of this move and of earlier ones are answered as past; 0 for none
+ * @param origin the log position of the new state. Its index also becomes the revision of every
+ *     slot, so it must exceed every revision that the slots ever had
+ * @param epoch the version of the slot assignment
+ * @param slots the slots that the new group owns
+ * @param ttlShiftMillis the time added to the expiry of every key that had not expired
+ * @param lastMoveId the highest move id whose steps the group rejects as outdated, or 0 if there is
+ *     none
  */
 public record KvRestore(
     AppliedPosition origin,
@@ -46,26 +50,33 @@ public record KvRestore(
     long lastMoveId) {
   private static final byte[] EMPTY = new byte[0];
 
-  /** How many locked keys belonged to transactions that had committed, and how many did not. */
+  /**
+   * The numbers of locked keys whose transactions had committed ({@code applied}) and had not
+   * ({@code dropped}).
+   */
   public record Ended(int applied, int dropped) {}
 
-  /** Whether the old group has these slots and no others, so that its files can stay. */
+  /**
+   * Returns whether the old group's files can be reused, which requires that it has exactly the new
+   * group's slots and that no expiry is shifted.
+   */
   public boolean canReuse(KvCopy old) {
     BitSet wanted = new BitSet();
     slots.forEach(range -> wanted.set(range.from(), range.to()));
     return ttlShiftMillis == 0 && old.owned().equals(wanted) && old.isSettled();
   }
 
-  /** Turns the state of an old group into the new one; see {@link #canReuse}. */
+  /** Converts the state of an old group in place. Requires {@link #canReuse}. */
   public void reuse(KvEngine engine) {
     finish(new KvState(engine, 0));
   }
 
   /**
-   * Fills an empty engine.
+   * Copies the records of the group's slots into an empty engine.
    *
-   * @param source where the records of a slot are; empty for a slot that starts without any
-   * @param progress gets the bytes of the keys and values that were copied since its last call
+   * @param source returns the old group that has a slot's records, or empty if the slot starts
+   *     without records
+   * @param progress receives the bytes of keys and values copied since the previous call
    */
   public void build(KvEngine engine, IntFunction<Optional<KvCopy>> source, LongConsumer progress) {
     KvState state = new KvState(engine, 0);
@@ -77,7 +88,8 @@ public record KvRestore(
           continue;
         }
         KvCopy old = found.get();
-        // Otherwise a key that a read found expired would return.
+        // The clock must not be behind the old group's, or a key that was read as expired would
+        // reappear.
         state.advanceClock(old.clockMillis());
         long bytesBefore = state.keyBytes();
         old.scan(
@@ -95,9 +107,10 @@ public record KvRestore(
   }
 
   /**
-   * Applies the locks that the cut has decided, drops all other locks and all decisions, and bars
-   * the attempts that began before it. Call it after {@link #build} or {@link #reuse}, and only for
-   * a cluster of level 5 or more.
+   * Applies the locked writes of the transactions that had committed at the backup's consistent
+   * cut, drops all other locks and all decisions, and fences off transaction attempts that began
+   * earlier. Call this method after {@link #build} or {@link #reuse}, and only if the cluster's
+   * feature level (the cluster-wide format version) is at least 5.
    */
   public Ended endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
@@ -128,6 +141,9 @@ public record KvRestore(
     return new Ended(applied, all - applied);
   }
 
+  /**
+   * Applies or drops the write intents (stored per-key locks) of a large transaction in one slot.
+   */
   private void endIntents(
       KvState state, RecordStore records, LockTable.Locks header, boolean commits) {
     Resolve resolve =
@@ -148,7 +164,10 @@ public record KvRestore(
     writer.put(key, value.bytes());
   }
 
-  /** Counts a record that is written directly to the engine, and passes on its index entries. */
+  /**
+   * Updates the counters and the digest for a record that is written directly to the engine, and
+   * passes the record's index entries to {@code index}.
+   */
   static void account(
       byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {
     RecordKind kind = RecordKind.of(key);

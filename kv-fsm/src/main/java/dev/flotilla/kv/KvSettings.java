@@ -5,12 +5,13 @@ import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.operation.ValueLimits;
 
 /**
- * Settings that affect a command's result. They are replicated with the slot assignment, because
- * replicas with different limits would diverge.
+ * The settings that affect a command's result. The settings are replicated with the slot
+ * assignment, because replicas with different limits would diverge. A session stores a client's
+ * recent responses, so that retries are deduplicated.
  *
- * @param sessionWindow answers kept per slot and client
- * @param sessionTtlMillis how long answers are kept after a client's last command in a slot
- * @param sessionRetiredMillis how much longer old commands are recognised after that
+ * @param sessionWindow the number of responses kept per slot and client
+ * @param sessionTtlMillis how long responses are kept after a client's last command in a slot
+ * @param sessionRetiredMillis how long after that a late retry is still recognized and rejected
  */
 public record KvSettings(
     int maxKeyBytes,
@@ -20,7 +21,6 @@ public record KvSettings(
     long sessionRetiredMillis)
     implements SessionLimits {
 
-  /** Upper limits of the settings. */
   private static final int MAX_KEY_BYTES = 64 << 10;
 
   private static final int MAX_VALUE_BYTES = 64 << 20;
@@ -39,9 +39,9 @@ public record KvSettings(
   }
 
   /**
-   * Replaces 0 by the default.
+   * Converts the protobuf message, using the default for each field that is 0.
    *
-   * @throws IllegalArgumentException when a value is out of range
+   * @throws IllegalArgumentException if a value is out of range
    */
   public static KvSettings of(Settings settings) {
     return new KvSettings(
@@ -56,7 +56,7 @@ public record KvSettings(
             : settings.getSessionRetiredMillis());
   }
 
-  /** These settings, with a limit of values that is at least so high. */
+  /** Returns these settings with the maximum value size raised to at least {@code bytes}. */
   public KvSettings withValuesOf(int bytes) {
     return new KvSettings(
         maxKeyBytes,

@@ -24,7 +24,12 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of slots and their keys. {@link StateAudit} verifies digest and counts. */
+/**
+ * The state of one replica of a key-value group: the slots that it owns, their records, and the
+ * indexes and in-memory tables around them. These include the invalidation log, which lists changed
+ * keys for the balancers' caches, and the state of moves (slot migrations). {@link StateAudit}
+ * verifies the incrementally maintained digest and counts.
+ */
 final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
 
@@ -100,7 +105,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return sessions.add(key) ? null : get(key);
   }
 
-  /** The slot's revision; 0 before its first write. */
+  /** Returns the slot's revision, or 0 if the slot has never been written. */
   @Override
   public long revision(int slot) {
     if (slotRevisions[slot] == NOT_LOADED) {
@@ -125,10 +130,15 @@ final class KvState extends MovableState implements QuotaGroup {
     return locks;
   }
 
+  /**
+   * Returns the index that holds the metadata of large records, so that their values need not be
+   * read.
+   */
   Summaries summaries() {
     return summaries;
   }
 
+  /** Returns the index of Redis hashes by the time at which they have expired fields to remove. */
   DueKeyIndex dueKeys() {
     return dueKeys;
   }
@@ -137,6 +147,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return counters;
   }
 
+  /** Returns the advisory key reservations that keep optimistic transactions from starving. */
   Claims claims() {
     return claims;
   }
@@ -145,7 +156,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return quotas;
   }
 
-  /** Gives access to the records. Whoever changes the state makes one, and keeps it. */
+  /**
+   * Creates the store through which records are read and changed. The component that changes this
+   * state creates one store and keeps it.
+   */
   RecordStore openRecords(ExpiryIndex expiry) {
     expiry.setListener(counters.due());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
@@ -180,7 +194,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return slotTable;
   }
 
-  /** Another group may change the keys of a slot that this one does not serve. */
+  /**
+   * Stops the invalidation log, because another group may change the keys of a slot while this
+   * group does not serve it.
+   */
   @Override
   protected void servedSlotsChanged() {
     journal.stop();
@@ -202,13 +219,13 @@ final class KvState extends MovableState implements QuotaGroup {
     staged().put(KeyCodec.SLOT_TABLE, slotTableRecord);
   }
 
-  /** Whether clients may read and write the slot. */
+  /** Returns whether clients may read and write the slot. */
   @Override
   public boolean serves(int slot) {
     return slotTable.owns(slot) && !transfers().pauses(slot);
   }
 
-  /** The answer for a slot that is not served. */
+  /** Returns the error status for a request to a slot that this group does not serve. */
   Status refusal(int slot) {
     return transfers().pauses(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
   }
@@ -244,18 +261,18 @@ final class KvState extends MovableState implements QuotaGroup {
     return history.index();
   }
 
-  /** Counts a client's request, so that a move can tell whether it competes with clients. */
+  /** Counts a client request, so that a move can detect whether it competes with clients. */
   void countRequest() {
     requests++;
   }
 
-  /** The same for a request for one key. */
+  /** Counts a client request for a key in the given slot. */
   void countRequest(int slot) {
     countRequest();
     sampler.count(slot);
   }
 
-  /** The same for reads that a balancer's cache has served. Any thread may call it. */
+  /** Counts reads that a balancer has served from its cache. May be called from any thread. */
   void countCachedReads(int count, List<Integer> sampledSlots) {
     sampler.countAll(count, sampledSlots);
   }
@@ -271,7 +288,8 @@ final class KvState extends MovableState implements QuotaGroup {
 
   @Override
   protected byte[] groupRecord() {
-    // Before its first move and its first quota, a group has the same hash in every version.
+    // Empty sections are omitted, so that a group that has never had a move or a quota has the same
+    // state hash in every release.
     RecordWriter writer = new RecordWriter(0).writeBytes(slotTableRecord);
     if (transfers().any()) {
       writer.writeBytes(transfers().encode());

@@ -28,15 +28,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The key-value state machine of one group. Its commands, queries and results are {@code Command},
- * {@code CommandResult}, {@code Query} and {@code QueryResult} of kv.proto, as bytes. Nodes may
- * also send those of move.proto and quota.proto.
+ * The key-value state machine of one Raft group. Commands, queries and their results are the
+ * serialized {@code Command}, {@code CommandResult}, {@code Query} and {@code QueryResult} messages
+ * of kv.proto. Nodes may also send the messages of quota.proto and of move.proto, which migrates
+ * slots between groups.
+ *
+ * <p>The state machine also answers roll calls. A roll call is a balancer's ReadIndex-style quorum
+ * check, which confirms the leader and returns the keys that the balancer's cache must invalidate.
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** A hint for the engine: keys with a two-byte prefix of at least this value need fast scans. */
   public static final int SCANNED_PREFIX = KeyCodec.ORDERED;
 
-  /** Shared, so that the caller of {@link #wake} recognises a repeated tick by reference. */
+  /**
+   * The command that advances the replicated clock. The array is shared, so that the caller of
+   * {@link #wake} recognizes a repeated command by reference.
+   */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
   private static final byte[] ENABLE_BACKGROUND_EXPIRY =
@@ -45,6 +52,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** Background expiry is enabled this long before a group's first record expires. */
   private static final long ENABLE_AHEAD_MILLIS = 1_000;
 
+  /**
+   * The result of a write to a key that an older transaction has reserved ("claimed" on the wire).
+   */
   private static final byte[] CLAIMED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
@@ -69,21 +79,29 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   /**
-   * @param historyBytes memory for the change history, capped at 8 MiB
+   * Loads the state from the engine.
+   *
+   * @param historyBytes the memory for the change history that watches read, capped at 8 MiB
    */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
     this(engine, options, historyBytes, Journal.MAX_CHANGES);
   }
 
   /**
-   * @param journalChanges how far a balancer's cache may fall behind before it is emptied
+   * Loads the state from the engine.
+   *
+   * @param journalChanges the capacity of the invalidation log. A balancer's cache that falls
+   *     further behind is cleared
    */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes, int journalChanges) {
     this(engine, options, historyBytes, journalChanges, new LargeValues(0));
   }
 
   /**
-   * @param largeValues those of all groups of the process
+   * Loads the state from the engine.
+   *
+   * @param largeValues the store for large values of the change history, shared by all groups of
+   *     the process
    */
   public KvStateMachine(
       KvEngine engine, KvOptions options, int historyBytes, LargeValues largeValues) {
@@ -153,7 +171,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return FullDisk.leadsToSpace(command);
   }
 
-  /** Only a transaction's operations may exceed the size of one key and its value. */
+  /**
+   * Returns whether an oversized request is acceptable. Only a transaction may exceed the size of
+   * one key and its value.
+   */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
     if (request.length > TxnLimits.MAX_STEP_BYTES) {
@@ -221,7 +242,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     stats = state().stats();
   }
 
-  /** The group's slots, and how far its last moves have come. */
+  /** Returns the group's slots and the progress of its latest slot migrations. */
   public SlotReport slotReport() {
     checkUsable();
     return moveQueries.report();
@@ -233,13 +254,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return StateAudit.of(engine(), state());
   }
 
-  /** Describes each key counter of a database that differs from a scan. Slow. */
+  /**
+   * Returns a description of each Redis database's key counter that differs from a full scan. Slow.
+   */
   public List<String> wrongDatabaseCounts() {
     checkUsable();
     return state().counters().audit();
   }
 
-  /** A sentence for each count of a quota that differs from a walk over all records. Slow. */
+  /** Returns a description of each quota counter that differs from a full scan. Slow. */
   public List<String> wrongQuotaCounts() {
     checkUsable();
     return QuotaAudit.wrongCounts(engine(), state().quotas(), state());
@@ -278,7 +301,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));
   }
 
-  /** A group is in service from its first assignment on, even one without slots. */
+  /**
+   * Returns why the group cannot serve clients, if it cannot. A group is in service once it has a
+   * slot assignment, even an empty one.
+   */
   @Override
   public Optional<String> outOfService() {
     return stats.epoch() > 0 ? Optional.empty() : Optional.of("owns no slots");
@@ -295,12 +321,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return new Unfinished(now.lockedKeys(), now.decisions(), now.oldestLockMillis());
   }
 
-  /** Metrics as of the last apply; may be called from any thread. */
+  /** Returns the metrics as of the last applied entry. May be called from any thread. */
   public KvStats stats() {
     return stats;
   }
 
-  /** The busiest slot since the previous call; may be called from any thread. */
+  /** Returns the busiest slot since the previous call. May be called from any thread. */
   public SlotSampler.Busiest takeBusiestSlot() {
     return sampler.take();
   }

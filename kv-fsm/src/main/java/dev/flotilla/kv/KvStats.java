@@ -3,15 +3,16 @@ package dev.flotilla.kv;
 import dev.flotilla.raft.fsm.AppliedPosition;
 
 /**
- * Metrics of a state machine.
+ * The metrics of one replica of a key-value group. The numbers of keys, locked keys and decisions
+ * include slots that are being migrated to or from the group.
  *
- * @param keys stored keys, including expired ones that are not yet swept
- * @param keyBytes size of keys and values, without overhead
- * @param epoch of the slot table, 0 before the first assignment
- * @param lockedKeys like {@code keys} and {@code decisions}, it includes the copies that a move
- *     holds
- * @param oldestLockMillis the replicated clock when the oldest lock of an owned slot was taken; 0
- *     if there is none
+ * @param keys the number of stored keys, including expired keys that have not been removed yet
+ * @param keyBytes the size of keys and values, without overhead
+ * @param clockMillis the group's replicated clock
+ * @param epoch the version of the slot assignment, or 0 before the first assignment
+ * @param decisions the number of stored commit decisions of two-phase commits
+ * @param oldestLockMillis the time on the replicated clock at which the oldest lock in an owned
+ *     slot was taken, or 0 if there is none
  */
 public record KvStats(
     AppliedPosition applied,

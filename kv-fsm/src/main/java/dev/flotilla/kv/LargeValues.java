@@ -8,15 +8,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The large values of recent changes. One of them would displace all else in a {@link
- * ChangeHistory}, or not fit at all. So the histories of a process keep them here, in a budget that
- * does not grow with the number of groups. The oldest value goes first. Thread-safe.
+ * A process-wide FIFO cache for the large values of recent writes. A single large value would evict
+ * everything else from a group's {@link ChangeHistory} (the buffer that watches read), or not fit
+ * at all. All histories therefore keep such values here, within a memory budget that does not grow
+ * with the number of groups. Thread-safe.
  */
 public final class LargeValues {
-  /** The least budget. A value stays while two more of the largest size are written. */
+  /** The minimum budget, which retains a value while two more of the maximum size are written. */
   private static final long MIN_BYTES = 3L * ValueLimits.MAX_BYTES;
 
-  /** Keeps a value for as long as the process can afford it. */
+  /** Wraps a value in a reference that may be cleared when the process runs short of memory. */
   @FunctionalInterface
   public interface Holder {
     Supplier<@Nullable ByteString> hold(ByteString value);
@@ -30,7 +31,7 @@ public final class LargeValues {
   private long bytes;
   private long lastNumber;
 
-  /** Only later values displace one. */
+  /** Creates a cache with strong references, in which only newer values evict a value. */
   LargeValues(long maxBytes) {
     this(maxBytes, value -> () -> value);
   }
@@ -44,7 +45,7 @@ public final class LargeValues {
     return value.size() > ValueLimits.EARLIER_BYTES;
   }
 
-  /** Returns the value's number. */
+  /** Adds a value and returns its id. */
   synchronized long add(ByteString value) {
     values.put(++lastNumber, new Held(holder.hold(value), value.size()));
     bytes += value.size();
@@ -54,7 +55,7 @@ public final class LargeValues {
     return lastNumber;
   }
 
-  /** Null if it is gone. */
+  /** Returns the value with the given id, or null if it has been evicted. */
   synchronized @Nullable ByteString get(long number) {
     Held held = values.get(number);
     return held == null ? null : held.value.get();

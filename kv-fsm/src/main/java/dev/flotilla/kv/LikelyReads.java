@@ -12,14 +12,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The records that writes will replace, for {@link KvEngine#willRead}. */
+/**
+ * Predicts which records a list of writes will read and replace, so that the storage engine can
+ * prefetch them ({@link KvEngine#willRead}).
+ */
 final class LikelyReads {
-  /** A larger record has a block of its own, and gains little from being read with others. */
+  /**
+   * The largest write to prefetch for. A larger record occupies a separate storage block, and gains
+   * little from a multi-get.
+   */
   static final int MAX_BYTES = 4 << 10;
 
   private LikelyReads() {}
 
-  /** Batches are left out: {@link NewKeys} may show that they read nothing. */
+  /**
+   * Returns the record keys to prefetch for the log entries. Batch commands are skipped, because
+   * {@link NewKeys} may show that they need no reads.
+   */
   static List<byte[]> of(List<CommittedEntry> entries) {
     List<byte[]> keys = new ArrayList<>();
     for (CommittedEntry entry : entries) {

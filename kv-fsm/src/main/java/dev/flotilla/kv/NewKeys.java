@@ -12,22 +12,28 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the keys of a batch that certainly have no record, with one short scan of the key order.
- * Looking each of them up is half the cost of loading new keys. It affects no result.
+ * Finds the keys of a write batch that definitely do not exist yet, with one short scan of the
+ * ordered key index. This optimization affects no result. It avoids point lookups, which are half
+ * the cost of loading new keys.
  *
- * <p>It is tried only if the keys ascend, as those of an export do. Other keys are rarely close
- * together, and a scan between them could pass many deleted ones.
+ * <p>The scan is attempted only if the keys are in ascending order, as exported keys are. Unordered
+ * keys are rarely close together, and a scan between them could pass many tombstones.
  */
 final class NewKeys {
-  /** A scan costs as much as many lookups. */
+  /**
+   * The smallest batch for which a scan is worthwhile, since a scan costs as much as many lookups.
+   */
   static final int MIN_PUTS = 64;
 
-  /** The scan gives up after one stored key for this many puts. */
+  /** The scan is abandoned once it has found one stored key per this many puts. */
   private static final int PUTS_PER_STORED_KEY = 4;
 
   private NewKeys() {}
 
-  /** Some or all of the keys that the batch puts and that have no record now. May be changed. */
+  /**
+   * Returns a mutable set with some or all of the keys that the batch puts and that have no record
+   * yet.
+   */
   static Set<ByteString> of(Batch batch, KvState state) {
     List<ByteString> ascending = new ArrayList<>();
     for (Command command : batch.getCommandsList()) {

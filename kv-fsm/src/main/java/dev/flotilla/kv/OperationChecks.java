@@ -10,14 +10,17 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.operation.ValueLimits;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what is wrong with an operation on one key. Each method returns null if nothing is. */
+/**
+ * Validates an operation on a single key. Each validation method returns an error message, or null
+ * if the operation is valid.
+ */
 final class OperationChecks {
   private OperationChecks() {}
 
   /**
-   * What is wrong with it in every group.
+   * Runs the checks that do not depend on a group's settings.
    *
-   * @param write null for an operation that only reads
+   * @param write the write operation, or null if the command only reads
    */
   static @Nullable String ofForm(@Nullable KeyOperation write, Command command, ByteString key) {
     if (write != null) {
@@ -37,13 +40,14 @@ final class OperationChecks {
         return "a key has either a time to live or a time of expiry";
       }
     }
+    // A note is an opaque payload that a write passes on to watchers.
     if (command.getNote().size() > (write == null ? 0 : TxnLimits.MAX_NOTE_BYTES)) {
       return "the note is too long, or not of a write";
     }
     return key.isEmpty() ? "the key is empty" : null;
   }
 
-  /** What else is wrong with it in the group that serves its key. */
+  /** Runs the remaining checks, with the settings of the group that serves the key. */
   static @Nullable String ofLimits(
       @Nullable KeyOperation write, Command command, ByteString key, KvSettings settings) {
     if (key.size() > settings.maxKeyBytes()) {

@@ -11,16 +11,21 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * The slots this group owns, at one epoch. Immutable. A frozen slot is owned until it is released;
- * {@link Transfers} has the state of moves.
+ * The immutable slot table of a group: the slots that it owns at one epoch (version of the slot
+ * assignment), and its replicated settings. During a move (slot migration), the source group owns a
+ * slot until it releases the slot, even after it has stopped serving it. {@link Transfers} tracks
+ * the state of moves.
  */
 final class OwnedSlots {
-  /** Before the first assignment. */
+  /** The table of a group that has not received its first assignment. */
   static final OwnedSlots NONE = new OwnedSlots(0, KvSettings.DEFAULT, new BitSet(), false);
 
   private static final int OWNED = 1;
 
-  /** The state of an empty range that marks {@link #hasBackgroundExpiry}, from level 7 on. */
+  /**
+   * The state byte of an empty range, which encodes {@link #hasBackgroundExpiry}. Written only from
+   * feature level 7 (the cluster-wide format version) on.
+   */
   private static final int BACKGROUND_EXPIRY = 2;
 
   private final long epoch;
@@ -36,7 +41,9 @@ final class OwnedSlots {
   }
 
   /**
-   * @throws IllegalArgumentException when ranges overlap
+   * Creates a table that owns the given ranges.
+   *
+   * @throws IllegalArgumentException if ranges overlap
    */
   static OwnedSlots of(long epoch, KvSettings settings, List<SlotRange> ranges) {
     BitSet owned = new BitSet(Slots.COUNT);
@@ -58,6 +65,10 @@ final class OwnedSlots {
     return settings;
   }
 
+  /**
+   * Returns whether the leader's own log entries, rather than clients' entries, remove most expired
+   * records.
+   */
   boolean hasBackgroundExpiry() {
     return backgroundExpiry;
   }
@@ -74,14 +85,17 @@ final class OwnedSlots {
     return new OwnedSlots(epoch, changed, owned, backgroundExpiry);
   }
 
-  /** After an incoming move. The epoch may be older than that of the group's outgoing move. */
+  /**
+   * Returns the table with the slots of an incoming move added. The higher epoch is kept, because
+   * the group's outgoing move may have had a newer one.
+   */
   OwnedSlots with(BitSet slots, long moveEpoch) {
     BitSet more = (BitSet) owned.clone();
     more.or(slots);
     return new OwnedSlots(Math.max(epoch, moveEpoch), settings, more, backgroundExpiry);
   }
 
-  /** After an outgoing move. */
+  /** Returns the table without the slots of an outgoing move. */
   OwnedSlots without(BitSet slots, long moveEpoch) {
     BitSet fewer = (BitSet) owned.clone();
     fewer.andNot(slots);

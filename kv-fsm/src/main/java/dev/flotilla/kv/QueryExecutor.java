@@ -23,8 +23,9 @@ import dev.flotilla.slot.Slots;
 import java.util.function.Supplier;
 
 /**
- * Answers queries. It checks ownership too, because the slot may have moved since the client sent
- * the read. An expired key counts as absent even if no entry has removed it: the group's clock
+ * Executes the read-only queries of a key-value group. The executor checks slot ownership, because
+ * a slot may have migrated to another group since the client sent the read. An expired key is
+ * treated as absent even if no log entry has removed it yet, because the group's clock also
  * advances without writes.
  */
 final class QueryExecutor {
@@ -53,8 +54,11 @@ final class QueryExecutor {
   }
 
   /**
-   * @param isOwn whether a node asks
-   * @param groupMillis the group's clock; ignored if behind the replicated clock
+   * Executes a serialized query and returns its result.
+   *
+   * @param isOwn whether the query comes from a node rather than a client
+   * @param groupMillis the group's current time, which is ignored if it is behind the clock of the
+   *     applied state
    */
   MessageLite execute(byte[] bytes, boolean isOwn, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
@@ -152,7 +156,8 @@ final class QueryExecutor {
     if (record.isTyped() && !query.getKnowsTypes()) {
       result.setStatus(Status.STATUS_INVALID).setMessage(ValueTypes.wrongType(record.type()));
     } else if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {
-      result.setValue(record.value()); // compared unsigned, because the limit may exceed 2 GiB
+      // The comparison is unsigned, because the limit may exceed 2 GiB.
+      result.setValue(record.value());
     } else {
       result.setValueBytes(record.valueBytes());
     }

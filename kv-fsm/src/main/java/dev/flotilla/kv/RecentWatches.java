@@ -8,23 +8,23 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * The key ranges whose watchers have recently been sent deletes. Lists report them, so that a mass
- * deletion can slow down for its watchers, whichever balancer or protocol they use. This is only a
- * hint, which is neither replicated nor stored.
+ * Tracks the key ranges whose watchers have recently been sent delete events. Key listings report
+ * this information, so that a mass deletion can throttle itself for those watchers, whichever
+ * balancer or protocol they use. The data is only a hint, and is neither replicated nor stored.
  */
 final class RecentWatches {
   private static final int MAX_WATCHES = 64;
 
-  /** A watcher that is working through its buffers asks for no events meanwhile. */
+  /** How long a watch is remembered. A watcher requests no events while it drains its buffers. */
   private static final long RETENTION_MILLIS = 30_000;
 
   private record Watch(KeyInterval keys, int messagesPerDelete) {}
 
-  /** When each watch last got a delete, the oldest first. */
+  /** The time at which each watch last received a delete, oldest first. */
   private final SequencedMap<Watch, Long> lastMillis = new LinkedHashMap<>();
 
   void record(ReadEvents query, EventPage sent, long nowMillis) {
-    // A watch of certain types only wakes blocked Redis commands, and sends no messages.
+    // A watch that filters by value type only wakes blocked Redis commands, and sends no messages.
     if (query.getOmitTypes() != 0
         || sent.getEventsList().stream().noneMatch(RecentWatches::isDelete)) {
       return;
@@ -36,7 +36,8 @@ final class RecentWatches {
     if (keys.isOneKey()) {
       return;
     }
-    // Notes serve Redis's notifications, which send a keyspace and a keyevent message.
+    // A watch with notes (payloads attached to writes) feeds Redis's keyspace notifications, which
+    // send both a keyspace and a keyevent message.
     lastMillis.putLast(new Watch(keys, query.getWithNotes() ? 2 : 1), nowMillis);
     if (lastMillis.size() > MAX_WATCHES) {
       lastMillis.pollFirstEntry();
@@ -47,7 +48,10 @@ final class RecentWatches {
     return event.getType() == Event.EventType.DELETE;
   }
 
-  /** The most messages that one watcher gets for a delete in this range; 0 without watchers. */
+  /**
+   * Returns the maximum number of messages that one watcher receives per delete in the range, or 0
+   * if the range has no watchers.
+   */
   int messagesPerDelete(KeyInterval range, long nowMillis) {
     lastMillis.values().removeIf(millis -> nowMillis - millis > RETENTION_MILLIS);
     return lastMillis.keySet().stream()

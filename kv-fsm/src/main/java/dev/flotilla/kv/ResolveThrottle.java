@@ -6,15 +6,22 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
 
 /**
- * Slows the Resolves of large transactions down while watchers receive deletes, so that a
- * subscriber keeps up. It is a token bucket in the leader, because both the coordinator and the
- * resolver send such steps. No entry's result depends on it. Thread-safe.
+ * A token bucket that throttles the Resolve steps of large transactions while watchers are
+ * receiving deletes, so that subscribers can keep up. Each Resolve applies a portion of a
+ * transaction that is too large for one log entry.
+ *
+ * <p>The throttle runs on the leader, because Resolves come from both the transaction's coordinator
+ * and the resolver (the background task that finishes abandoned transactions). No log entry's
+ * result depends on the throttle. Thread-safe.
  */
 final class ResolveThrottle {
   /** The message rate that all groups share. */
   private static final int MESSAGES_PER_SECOND = 10_000;
 
-  /** The messages of this time fit a subscriber's buffer, so most transactions never wait. */
+  /**
+   * The burst size, expressed as time at the full rate. A burst fits into a subscriber's buffer, so
+   * most transactions never wait.
+   */
   private static final long BURST_MILLIS = 10_000;
 
   private static final long COORDINATOR_MILLIS = 1_000;
@@ -24,16 +31,23 @@ final class ResolveThrottle {
   private volatile boolean isActive;
 
   /**
-   * @param ownedSlots gives this group's share of the rate
+   * Charges the watch messages that a Resolve has caused.
+   *
+   * @param ownedSlots the number of slots that the group owns, which determines its share of the
+   *     rate
    */
   synchronized void add(long messages, int ownedSlots, long nowMillis) {
     long millis = 1_000 * messages * Slots.COUNT / Math.max(1, ownedSlots) / MESSAGES_PER_SECOND;
-    // A group with few slots must still go on before its coordinator gives up.
+    // The charge is capped, so that a group with few slots proceeds before the coordinator times
+    // out.
     drainedAtMillis = Math.max(drainedAtMillis, nowMillis) + Math.min(millis, BURST_MILLIS / 2);
     isActive |= drainedAtMillis - nowMillis > BURST_MILLIS;
   }
 
-  /** Keeps the resolver away while a coordinator is at work, because only that one pauses. */
+  /**
+   * Blocks the resolver's steps while a coordinator is active, because only the coordinator pauses
+   * between steps.
+   */
   synchronized void noteCoordinator(long nowMillis) {
     coordinatorUntilMillis = nowMillis + COORDINATOR_MILLIS;
     isActive = true;

@@ -9,27 +9,31 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A per-slot Bloom filter of sessions, with one bit per client. Sessions are per slot, so most
- * writes of a new client create a session. The filter saves the engine lookup for those writes.
+ * A per-slot Bloom filter of client sessions (the records that deduplicate retries), with one bit
+ * per client. Sessions are stored per slot, so most writes of a new client create a session. The
+ * filter saves the storage lookup for those writes.
  *
- * <p>It is in memory only and affects no result. With very many clients all bits are set, and every
- * lookup goes to the engine.
+ * <p>The filter exists only in memory and affects no result. With very many clients all bits are
+ * set, and every lookup goes to the storage engine.
  */
 final class SessionFilter {
   private static final int BITS = 512;
 
-  /** A scan of the stored sessions costs about as much as this many searches. */
+  /**
+   * The number of clients after which a slot's stored sessions are loaded. That scan costs about as
+   * much as this many lookups.
+   */
   private static final int CLIENTS_BEFORE_SCAN = 3;
 
   private final ReplicatedState state;
 
   /**
-   * By a client's bit, the slots in which it is set. A busy client's 2 KiB stay in the processor's
-   * cache, which a set for each slot would not.
+   * The slots in which each filter bit is set. With this transposed layout, a busy client's 2 KiB
+   * stay in the CPU cache, which one set per slot would not.
    */
   private final @Nullable BitSet[] slotsByBit = new BitSet[BITS];
 
-  /** How many bits are set in each slot, up to {@link #CLIENTS_BEFORE_SCAN}. */
+  /** The number of bits set in each slot, capped at {@link #CLIENTS_BEFORE_SCAN}. */
   private final byte[] clients = new byte[Slots.COUNT];
 
   /** The slots whose stored sessions have been scanned, or that had none. */
@@ -42,7 +46,9 @@ final class SessionFilter {
     this.state = state;
   }
 
-  /** Call after loading the state, which may contain sessions unknown to this filter. */
+  /**
+   * Clears the filter. Must be called after loading the state, which may contain unknown sessions.
+   */
   void reset() {
     Arrays.fill(slotsByBit, null);
     Arrays.fill(clients, (byte) 0);
@@ -51,7 +57,10 @@ final class SessionFilter {
     complete.set(0, Slots.COUNT, isEmpty);
   }
 
-  /** Call when a slot gets sessions that did not pass through {@link #add}. */
+  /**
+   * Invalidates a slot's filter. Must be called when the slot receives sessions that did not pass
+   * through {@link #add}.
+   */
   void reset(int slot) {
     scanned.clear(slot);
     complete.clear(slot);
@@ -67,7 +76,10 @@ final class SessionFilter {
     return set(slot, key) && complete.get(slot);
   }
 
-  /** Returns false if the slot has too many sessions for the filter to be of use. */
+  /**
+   * Adds the slot's stored sessions. Returns false if there are too many for the filter to be
+   * useful.
+   */
   private boolean addStored(int slot) {
     int[] seen = {0};
     state.scanArea(
@@ -96,7 +108,7 @@ final class SessionFilter {
     return true;
   }
 
-  /** Depends on the client only, not on the slot. */
+  /** Hashes the client id in a session key, ignoring the slot. */
   private static int bitOf(byte[] key) {
     int hash = 0;
     for (int i = KeyCodec.HEAD_BYTES; i < key.length; i++) {

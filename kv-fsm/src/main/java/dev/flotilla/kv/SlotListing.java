@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lists one page of keys slot by slot, as their records are stored. That is a sequential read,
- * whereas {@link KeyListing} reads each record by itself. A slot is listed only by the group that
- * serves it, and only while no transaction is about to write its keys.
+ * Lists one page of keys in storage order, slot by slot. This is a sequential read, whereas {@link
+ * KeyListing} looks up each record separately. A slot is listed only by the group that serves it,
+ * and only while no transaction's lock or write intent is about to change its keys.
  */
 final class SlotListing {
   private static final int MAX_RECORDS = 2_048;
@@ -101,7 +101,7 @@ final class SlotListing {
   }
 
   private void readSlots(Set<Integer> locked) {
-    // The caller's rights were checked for the range, so its cursor must not lead outside.
+    // Permissions were checked for the range, so the caller's cursor must not point outside it.
     ByteString from =
         Collections.max(
             List.of(range.start(), query.getList().getSlots().getResumeKey()), RangeOrder.BYTES);

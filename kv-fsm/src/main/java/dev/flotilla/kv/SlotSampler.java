@@ -5,22 +5,24 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Samples the slots of a group's requests, to find the busiest. It is no part of the replicated
- * state. One thread counts single requests, and any may do the rest.
+ * Samples the slots of a group's requests to find the busiest slot. The samples are not part of the
+ * replicated state. Only one thread may call {@link #count}; the other methods are thread-safe.
  */
 public final class SlotSampler {
-  /** The mean number of requests for each sample. */
+  /** The mean number of requests per sample. */
   static final int PERIOD = 8;
 
-  /** Enough to know a share to about four percentage points. */
+  /** The number of samples retained, enough to estimate a share to about four percentage points. */
   private static final int KEPT = 512;
 
-  /** Bounds the work of one report, which no balancer reaches. */
+  /** Bounds the work of one call of {@link #countAll}. No balancer reports this many requests. */
   private static final int MAX_REPORTED = 1 << 20;
 
   /**
-   * @param requests an estimate
-   * @param share of the busiest slot, from 0 to 1
+   * The busiest slot of a sampling interval.
+   *
+   * @param requests the estimated number of requests to all slots
+   * @param share the busiest slot's fraction of the requests, from 0 to 1
    */
   public record Busiest(long requests, int slot, double share) {}
 
@@ -39,13 +41,16 @@ public final class SlotSampler {
     }
   }
 
-  /** Gaps vary, or a client that goes through its keys in turn would seem to use only some. */
+  /**
+   * Takes a sample and picks a random gap to the next. With a fixed gap, a client that cycles
+   * through its keys would appear to use only some of them.
+   */
   private synchronized void sample(int slot) {
     skip = 1 + next(2 * PERIOD - 1);
     keep(slot);
   }
 
-  /** Counts requests that were served elsewhere, of which these slots are a sample. */
+  /** Counts requests that a balancer has served from its cache, given a sample of their slots. */
   synchronized void countAll(int requests, List<Integer> slots) {
     reported += requests;
     if (!slots.isEmpty()) {
@@ -57,13 +62,13 @@ public final class SlotSampler {
     }
   }
 
-  /** All that {@link #countAll} has counted. */
+  /** Returns the total number of requests passed to {@link #countAll}. */
   synchronized long reported() {
     return reported;
   }
 
   private void keep(int slot) {
-    // Reservoir sampling: the kept samples stand for the whole time, not for its last moment.
+    // Reservoir sampling makes the samples represent the whole interval, not just its end.
     long place = samples < KEPT ? samples : next((int) Math.min(samples + 1, Integer.MAX_VALUE));
     if (place < KEPT) {
       kept[(int) place] = (short) slot;
@@ -71,7 +76,10 @@ public final class SlotSampler {
     samples++;
   }
 
-  /** Xorshift, because a state machine has no source of randomness. */
+  /**
+   * Returns a pseudorandom number below the bound. Uses xorshift, because a state machine has no
+   * source of randomness.
+   */
   private int next(int bound) {
     random ^= random << 13;
     random ^= random >>> 17;
@@ -79,7 +87,7 @@ public final class SlotSampler {
     return (int) ((Integer.toUnsignedLong(random) * bound) >>> 32);
   }
 
-  /** The busiest slot since the previous call. */
+  /** Returns the busiest slot since the previous call, and starts a new interval. */
   public Busiest take() {
     short[] slots;
     long taken;

@@ -27,13 +27,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Recomputes the incrementally updated hash and counts from all records. For tests and the
- * simulator: both must agree at every position.
+ * The state hash and counts of a key-value group, recomputed from all records. Tests and the
+ * simulator verify that they equal the incrementally maintained values at every log position.
  *
- * @param indexed hash of the existing entries of all indexes, and of the table of locks
- * @param expected hash of the entries that the records require. It also differs from {@code
- *     indexed} if parts do not belong to exactly one key, intent or garbage record, or if a summary
- *     or the count of a quota or a database is wrong
+ * <p>The audit also checks parts (sub-records of a key, such as the pages of a collection). Each
+ * set of parts must have exactly one owner: a key, a large transaction's write intent, or a garbage
+ * record that schedules their deletion.
+ *
+ * @param indexed the hash of the actual entries of all indexes and of the lock table
+ * @param expected the hash of the entries that the records require. This hash also differs from
+ *     {@code indexed} if parts do not have exactly one owner, or if a large record's summary (its
+ *     separately stored metadata), a quota counter or a database counter is wrong
  */
 public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
   private static final byte[] EMPTY = new byte[0];
@@ -66,7 +70,8 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
     sums.expected += state.summaries().countWrong();
     sums.expected += QuotaAudit.wrongCounts(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {
-      // A move copies and deletes a slot's records one after the other.
+      // Migrating slots are exempt, because a migration copies and deletes their records one by
+      // one.
       if (owners != 1 && !state.transfers().holds(KeyCodec.slotOf(parts))) {
         sums.expected += StateDigest.change(parts, null, EMPTY);
       }
@@ -83,15 +88,21 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
 
   private static final class Sums {
     /**
-     * Entries of the expiry index that wait for the end of a move or a lock. They count on neither
-     * side.
+     * The expiry index entries that are deferred until a slot migration or a lock ends. Both hashes
+     * exclude them.
      */
     private final Set<ByteBuffer> deferred = new TreeSet<>();
 
-    /** How many records claim the parts of each id, by the key of its garbage record. */
+    /**
+     * The number of owners of each set of parts, keyed by the key that its garbage record would
+     * have.
+     */
     private final Map<byte[], Integer> owners = new TreeMap<>(Arrays::compareUnsigned);
 
-    /** By the key of each header: how many intents it counts, less those that exist. */
+    /**
+     * The number of intents that each intent header declares, minus the number found, keyed by the
+     * header's key.
+     */
     private final Map<byte[], Integer> missingIntents = new TreeMap<>(Arrays::compareUnsigned);
 
     /** The entries that the expiry index should have for expired keys. */
@@ -155,7 +166,8 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
           RecordKeys.expiry(
               intent.entry().expiresAtMillis(), KeyCodec.data(slot, KeyCodec.keyOfIntent(key)));
       if (due.contains(ByteBuffer.wrap(expiry)) && deferred.add(ByteBuffer.wrap(expiry))) {
-        expected -= StateDigest.change(expiry, null, EMPTY); // the key's record came first
+        // Undo the hash that was added when the scan visited the key's data record.
+        expected -= StateDigest.change(expiry, null, EMPTY);
       }
     }
 

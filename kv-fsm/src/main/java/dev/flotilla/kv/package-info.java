@@ -1,15 +1,18 @@
 /**
- * The replicated key-value state machine: slots, revisions, sessions, expiry. A deterministic
- * function of the log: no clock but the entries' timestamps, no randomness, no threads, no files.
+ * The replicated state machine of the sharded key-value store, which implements slots, revisions,
+ * client sessions for deduplication, and expiry. The state is a deterministic function of the Raft
+ * log: this package uses no randomness, threads or files, and no clock other than the entries'
+ * timestamps.
  *
- * <p>This package checks commands, keeps them exactly-once, stores their writes and answers
- * queries. Below it, {@link dev.flotilla.kv.operation} says what each write does, {@link
- * dev.flotilla.kv.record} how records are stored, {@link dev.flotilla.kv.txn} what the steps of
- * transactions do, and {@link dev.flotilla.kv.move} how slots move.
+ * <p>This package validates commands, applies each exactly once, stores their writes and serves
+ * queries. Among its subpackages, {@link dev.flotilla.kv.operation} defines each write, {@link
+ * dev.flotilla.kv.record} the storage format, {@link dev.flotilla.kv.txn} the steps of two-phase
+ * commit, and {@link dev.flotilla.kv.move} slot migration.
  *
- * <p>A replica stops at a node's own command that it does not know. A client's unknown command is
- * refused, so a client cannot stop a replica. Clients therefore send a new command, such as {@code
- * Batch}, only at the level that brought it: by then no older replica can join.
+ * <p>A replica halts on an unknown internal command (one proposed by a node). An unknown command
+ * from a client is rejected instead, so a client cannot halt a replica. Clients therefore send a
+ * new command, such as {@code Batch}, only once the cluster has reached the feature level
+ * (cluster-wide version) that introduced it, when no older replica can join any more.
  */
 @NullMarked
 package dev.flotilla.kv;

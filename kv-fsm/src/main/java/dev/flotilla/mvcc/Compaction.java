@@ -5,11 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Compacts the history. Reads below the compact revision fail at once. Older events and the values
- * they replaced are deleted incrementally, a few per log entry.
+ * Compacts the history of the etcd-style MVCC store. Reads below the compact revision fail
+ * immediately. Older events and the values that they replaced are deleted incrementally, a limited
+ * number per log entry.
  */
 final class Compaction {
-  /** Leaves room for more revisions than any store makes. */
+  /**
+   * The limit for {@link #raise}, which leaves more revisions before overflow than any store will
+   * use.
+   */
   private static final long MAX_RAISED_REVISION = 1L << 62;
 
   private final MvccState state;
@@ -28,7 +32,10 @@ final class Compaction {
     state.compact(revision);
   }
 
-  /** Continues at this revision or later, without history before it. */
+  /**
+   * Raises the store's revision to at least the given one, and compacts all history before the
+   * given revision.
+   */
   void raise(long revision) {
     if (revision < 1 || revision > MAX_RAISED_REVISION) {
       throw new RefusedException(
@@ -38,7 +45,10 @@ final class Compaction {
     state.compact(Math.max(revision, state.compactRevision()));
   }
 
-  /** Auto-compaction to {@code keepRevisions}. Runs in large steps, so few watches are affected. */
+  /**
+   * Compacts automatically, keeping {@code keepRevisions} revisions. Compaction waits until twice
+   * as many have accumulated, so that few watches are affected.
+   */
   void keepOnlyRecent() {
     long keep = state.settings().keepRevisions();
     if (keep > 0 && state.revision() - state.compactRevision() > 2 * keep) {

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Values that were deleted but not yet moved to the history. Moving all values of a large delete at
- * once would stop the group for seconds and might not fit into memory.
+ * Tracks the values of the MVCC store that are logically deleted but have not yet been moved to the
+ * history. Moving all values of a large delete in one log entry would stall the group for seconds,
+ * and might not fit into memory.
  *
- * <p>Such a value stays in its current record, which readers must ignore. Its past record is empty.
- * Each log entry moves some of them.
+ * <p>Such a value stays in the key's current record, which readers must ignore, and its past
+ * (history) record is an empty placeholder. Each log entry moves some of the values.
  */
 final class DeferredMoves {
   private static final int FORMAT = 1;
@@ -22,14 +23,16 @@ final class DeferredMoves {
 
   private final MvccState state;
 
-  /** False only if there is none. Saves a lookup for each key that is read. */
+  /**
+   * False only if there are no deferred deletes, which saves a lookup for each key that is read.
+   */
   private boolean mayExist;
 
   DeferredMoves(MvccState state) {
     this.state = state;
   }
 
-  /** Call it when the state was loaded. */
+  /** Checks whether deferred deletes exist. Must be called after loading the state. */
   void load() {
     mayExist = !first(1).isEmpty();
   }
@@ -38,7 +41,10 @@ final class DeferredMoves {
     return mayExist;
   }
 
-  /** Leaves the key's value in place, although the change at this position has deleted it. */
+  /**
+   * Marks the key as deleted by the change at the given revision and offset, and leaves its value
+   * in place.
+   */
   void add(ByteString key, long revision, int offset) {
     mayExist = true;
     byte[] position =
@@ -47,18 +53,24 @@ final class DeferredMoves {
     state.replace(MvccKeys.past(key, revision, offset), null, EMPTY);
   }
 
-  /** Whether the key's current record holds a deleted value. */
+  /** Returns whether the key's current record holds a deleted value. */
   boolean contains(ByteString key) {
     return mayExist && state.get(MvccKeys.deferred(key)) != null;
   }
 
-  /** The value that a past record of the key stands for. */
+  /**
+   * Decodes a past record of the key, reading the value from the current record if the past record
+   * is a placeholder.
+   */
   VersionedValue pastValue(ByteString key, byte[] record) {
     return VersionedValue.parse(
         record.length > 0 ? record : Objects.requireNonNull(state.get(MvccKeys.current(key))));
   }
 
-  /** Moves the key's value to the history, if that is outstanding. Returns its size. */
+  /**
+   * Moves the key's value to the history if its delete was deferred. Returns the number of bytes
+   * moved.
+   */
   int finish(ByteString key) {
     byte[] position = mayExist ? state.get(MvccKeys.deferred(key)) : null;
     if (position == null) {
@@ -73,7 +85,7 @@ final class DeferredMoves {
     return value.length;
   }
 
-  /** Moves the next values. */
+  /** Moves the next batch of values to the history. */
   void step() {
     if (!mayExist) {
       return;

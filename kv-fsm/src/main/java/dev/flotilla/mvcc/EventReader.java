@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads pages of the history. A page ends between two revisions, unless one revision alone is
- * larger than a page.
+ * Reads pages of events from the MVCC store's history, for watches. A page ends at a revision
+ * boundary, unless a single revision is larger than a page.
  */
 final class EventReader {
   private static final int MAX_EVENTS = 1_000;
@@ -27,7 +27,9 @@ final class EventReader {
   }
 
   /**
-   * @throws RefusedException if the revision is compacted
+   * Returns the page that starts at the query's revision and at its offset within that revision.
+   *
+   * @throws RefusedException if the revision has been compacted
    */
   EventPage read(ReadEvents query) {
     if (query.getRevision() < Math.max(1, state.compactRevision())) {
@@ -44,7 +46,7 @@ final class EventReader {
     private final List<VersionedStore.Change> changes = new ArrayList<>();
     private final List<Event> events = new ArrayList<>();
 
-    /** The position after the last event that was looked at. */
+    /** The revision at which the next page starts. */
     private long nextRevision = state.revision() + 1;
 
     private int nextOffset;

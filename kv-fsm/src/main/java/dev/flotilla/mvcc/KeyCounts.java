@@ -14,21 +14,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of a range without reading them all again. An answer must name the count of the
- * whole range, so a client that reads in pages would otherwise pay for all the rest with each page.
+ * Counts the keys in a range of the MVCC store without rereading all of them. As in etcd, a range
+ * response includes the count of the whole range, so a paginating client would otherwise cause a
+ * scan of all remaining keys for each page.
  *
- * <p>Counting remembers blocks of keys with their counts, valid at one revision. The history brings
- * them to a nearby revision. They are in memory only and serve queries only, so they cost writes
- * nothing and no command's result depends on them.
+ * <p>The class caches the key counts of blocks (subranges) at a given revision, and adjusts them to
+ * a nearby revision by replaying the history. The cache exists only in memory and serves only
+ * queries, so it adds no cost to writes and no command's result depends on it.
  */
 final class KeyCounts {
   private static final int BLOCK_KEYS = 128;
   private static final int BLOCK_BYTES = 1 << 20;
 
-  /** Shorter ranges are counted directly. */
+  /** Ranges with fewer keys than this are counted without the cache. */
   private static final int FEW_KEYS = 32;
 
-  /** Readers at distant revisions each have their own blocks. */
+  /**
+   * The number of revisions with cached blocks, so that readers at distant revisions do not evict
+   * each other's blocks.
+   */
   private static final int MAX_REVISIONS = 4;
 
   private static final int MIN_EVENTS = 1_000;
@@ -40,7 +44,9 @@ final class KeyCounts {
   private static final int BLOCK_OVERHEAD_BYTES = 160;
 
   /**
-   * @param next the first key that was not counted; null when the count is complete
+   * A possibly partial count.
+   *
+   * @param next the first key that was not counted, or null if the count is complete
    */
   record Count(long keys, @Nullable ByteString next) {}
 
@@ -49,7 +55,7 @@ final class KeyCounts {
   private final MvccState state;
   private final KeyScan scan;
 
-  /** The most recently used first. */
+  /** The cached blocks of each revision, most recently used first. */
   private final Deque<Blocks> remembered = new ArrayDeque<>();
 
   KeyCounts(MvccState state, KeyScan scan) {
@@ -57,7 +63,10 @@ final class KeyCounts {
     this.scan = scan;
   }
 
-  /** Counts until the budget is spent. The state must have no staged changes. */
+  /**
+   * Counts the keys in the interval until the budget is exhausted. The state must have no
+   * uncommitted changes.
+   */
   Count count(KeyInterval interval, long revision, RangeReader.ReadBudget budget) {
     Count few = read(interval, revision, FEW_KEYS, budget);
     long keys = few.keys();
@@ -74,7 +83,7 @@ final class KeyCounts {
     return new Count(keys, next);
   }
 
-  /** Counts by reading, up to about one block. */
+  /** Counts keys by scanning them, up to about one block. */
   private Count read(
       KeyInterval interval, long revision, int limit, RangeReader.ReadBudget budget) {
     RangeReader.ReadBudget block = new RangeReader.ReadBudget(limit, BLOCK_BYTES);
@@ -112,7 +121,7 @@ final class KeyCounts {
   }
 
   private final class Blocks {
-    /** By their first key. They do not overlap. */
+    /** The blocks, which do not overlap, by start key. */
     private final NavigableMap<ByteString, Block> blocks = new TreeMap<>(RangeOrder.BYTES);
 
     private long revision;
@@ -146,14 +155,17 @@ final class KeyCounts {
         blocks.clear();
         memoryBytes = 0;
       }
-      // Copies, because a key of a request may keep the whole request in memory.
+      // Copy the keys, because a key from a request may keep the whole request in memory.
       blocks.put(
           ByteString.copyFrom(start.toByteArray()),
           new Block(ByteString.copyFrom(end.toByteArray()), keys));
       memoryBytes += BLOCK_OVERHEAD_BYTES + start.size() + end.size();
     }
 
-    /** Returns false, and changes nothing, if counting anew would cost less. */
+    /**
+     * Adjusts the counts to another revision. Returns false, and changes nothing, if recounting
+     * would be cheaper.
+     */
     boolean moveTo(long target) {
       int maxEvents = Math.clamp((long) blocks.size() * BLOCK_KEYS / 4, MIN_EVENTS, MAX_EVENTS);
       if (Math.abs(target - revision) > maxEvents) {
@@ -187,7 +199,7 @@ final class KeyCounts {
       Block block = known.getValue();
       long keys = block.keys() + (change.delete() ? -direction : direction);
       if (keys == 0 || keys > 2 * BLOCK_KEYS) {
-        // The next count joins it with its neighbours, or splits it.
+        // Drop an empty or oversized block. The next count merges or splits its range.
         blocks.remove(known.getKey());
         memoryBytes -= BLOCK_OVERHEAD_BYTES + known.getKey().size() + block.end().size();
       } else {

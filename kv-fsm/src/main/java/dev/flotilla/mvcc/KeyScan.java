@@ -9,10 +9,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Visits keys in order, as they are or as they were at a revision.
+ * Visits the keys of the MVCC store in order, at the current or a past revision.
  *
- * <p>A past state is merged, part by part, from current values that are old enough and from values
- * that were replaced after the revision.
+ * <p>A past state is reconstructed in chunks, by merging the current values that are old enough
+ * with the past values that were replaced after the revision.
  */
 final class KeyScan {
   /** Size limits of a {@link Part}. */
@@ -22,7 +22,7 @@ final class KeyScan {
 
   private static final int PART_BYTES = 1 << 20;
 
-  /** Records of one key to skip by iterating before the scan seeks instead. */
+  /** The number of a key's versions to skip by iterating before the scan seeks instead. */
   private static final int MAX_SKIPPED = 8;
 
   @FunctionalInterface
@@ -37,16 +37,14 @@ final class KeyScan {
     this.state = state;
   }
 
-  /**
-   * @param revision the newest or an earlier one that is not compacted
-   */
+  /** Visits the keys in the interval as of a revision, which must not have been compacted. */
   void scan(KeyInterval interval, long revision, Visitor visitor) {
     if (revision == state.revision()) {
       scanCurrent(interval, visitor);
       return;
     }
     KeyInterval rest = interval;
-    // Parts grow, so that a visitor that stops early wastes little.
+    // Chunks start small and grow, so that little work is wasted if the visitor stops early.
     int partKeys = FIRST_PART_KEYS;
     while (true) {
       Part part = new Part(revision, partKeys);
@@ -84,7 +82,7 @@ final class KeyScan {
         });
   }
 
-  /** Some keys of a past state. */
+  /** A bounded run of consecutive keys of a past state. */
   private final class Part {
     private final long revision;
     private final int maxKeys;
@@ -101,7 +99,10 @@ final class KeyScan {
       return end == null ? found : found.headMap(end, false);
     }
 
-    /** Returns the part's end key, or null if it reaches the end of the interval. */
+    /**
+     * Adds the current values that existed at the revision. Returns the chunk's end key, or null if
+     * the chunk reaches the end of the interval.
+     */
     @Nullable ByteString addCurrent(KeyInterval interval) {
       @Nullable ByteString[] end = new @Nullable ByteString[1];
       scanCurrent(
@@ -139,10 +140,10 @@ final class KeyScan {
     /** Finds, for each key, the first value that was replaced after the revision. */
     private final class PastCursor {
 
-      /** Where to seek; null when the scan is over. */
+      /** The storage key to seek to next, or null if the scan is finished. */
       private byte @Nullable [] next;
 
-      /** Where the part ends because it is full. */
+      /** The chunk's end key if the chunk has become full, and null otherwise. */
       private @Nullable ByteString end;
 
       private ByteString key = ByteString.EMPTY;

@@ -15,14 +15,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases. When a lease expires, its keys are deleted in one revision.
+ * The etcd-style leases of the MVCC store. When a lease expires, its keys are deleted in one
+ * revision.
  *
- * <p>The TTL counts from the last renewal or the start of the current term, whichever is later,
- * because clients cannot renew without a leader. Both times come from the replicated clock, so
- * replicas agree and a new term needs no per-lease work.
+ * <p>The TTL counts from the last renewal or the start of the current Raft term, whichever is
+ * later, because clients cannot renew without a leader. Both times come from the replicated clock,
+ * so replicas agree and a new term needs no per-lease work.
  *
- * <p>A renewal does not update the expiry index. An index entry that is due early is moved to the
- * lease's current expiry time.
+ * <p>A renewal does not update the expiry index. An index entry that is due early is rescheduled to
+ * the lease's current expiry time.
  */
 final class LeaseTable {
   private static final int FORMAT = 1;
@@ -40,9 +41,12 @@ final class LeaseTable {
   private static final int MAX_LISTED = 1_000;
 
   /**
-   * @param indexedAtMillis time of its entry in the expiry index
+   * The stored state of a lease.
+   *
+   * @param indexedAtMillis the time of the lease's entry in the expiry index
    * @param over whether the lease has expired or was revoked, but still has keys to delete
-   * @param owner the user who asked for it, or empty; null if it was granted below level 3
+   * @param owner the user who requested the lease, which may be empty, or null if the lease was
+   *     granted below feature level 3 (the cluster-wide format version)
    */
   private record Lease(
       long ttlSeconds,
@@ -76,7 +80,10 @@ final class LeaseTable {
       return writer.toArray();
     }
 
-    /** A lease that was granted below level 3 ends as release 0.1 ends it. */
+    /**
+     * Returns whether moving the deleted values to the history may be deferred. A lease granted
+     * below feature level 3 must be deleted exactly as in release 0.1.
+     */
     boolean mayDefer() {
       return owner != null;
     }
@@ -107,7 +114,10 @@ final class LeaseTable {
     return empty[0];
   }
 
-  /** Null for an expired lease, even if its keys are not deleted yet. */
+  /**
+   * Returns the lease, or null if it does not exist or has ended, even if its keys are not deleted
+   * yet.
+   */
   private @Nullable Lease live(long id) {
     byte[] record = state.get(MvccKeys.lease(id));
     Lease lease = record == null ? null : Lease.decode(record);
@@ -117,8 +127,10 @@ final class LeaseTable {
   record Granted(long id, long ttlSeconds) {}
 
   /**
-   * @param wantedId 0 = any free one
-   * @param owner null below level 3
+   * Grants a lease.
+   *
+   * @param wantedId the requested id, or 0 to generate one
+   * @param owner the requesting user, or null below feature level 3
    */
   Granted grant(long wantedId, long wantedSeconds, @Nullable String owner) {
     if (wantedSeconds > MAX_SECONDS) {
@@ -138,9 +150,9 @@ final class LeaseTable {
   }
 
   /**
-   * Positive ids that look random: clients build names of keys from them. The mixing function is a
-   * bijection (SplitMix64), so ids made here repeat only after 2^62 leases. Every store makes the
-   * same ones, so routers choose their own.
+   * Generates an unused, positive id that looks random, because clients build key names from lease
+   * ids. The mixing function is a bijection (SplitMix64), so generated ids repeat only after 2^62
+   * leases. Every store generates the same sequence, which is why routers supply their own ids.
    */
   private long freeId() {
     while (true) {
@@ -154,7 +166,7 @@ final class LeaseTable {
     }
   }
 
-  /** Returns the time to live, or 0 when there is no such lease. */
+  /** Renews a lease. Returns its time to live in seconds, or 0 if there is no such lease. */
   long renew(long id) {
     Lease lease = live(id);
     if (lease == null) {
@@ -203,7 +215,7 @@ final class LeaseTable {
     return end(lease.ttlSeconds(), lease.renewedAtMillis());
   }
 
-  /** The expiry time unless the lease is renewed. */
+  /** Returns the time at which a lease expires unless it is renewed. */
   private long end(long ttlSeconds, long renewedAtMillis) {
     return Math.max(renewedAtMillis, state.termStartMillis())
         + ttlSeconds * MILLIS_PER_SECOND
@@ -240,7 +252,7 @@ final class LeaseTable {
     return deleted;
   }
 
-  /** The lease's keys from the given one on, in order. */
+  /** Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. */
   private List<ByteString> keys(long id, ByteString from, int limit) {
 
     List<ByteString> keys = new ArrayList<>();
@@ -252,7 +264,9 @@ final class LeaseTable {
   }
 
   /**
-   * @param nowMillis the group's time
+   * Returns a lease's TTL and owner, and optionally a page of its keys.
+   *
+   * @param nowMillis the group's current time
    */
   LeaseInfo describe(long id, boolean withKeys, ByteString afterKey, long nowMillis) {
     Lease lease = live(id);
@@ -274,7 +288,7 @@ final class LeaseTable {
     return info.build();
   }
 
-  /** One page of ids, from this engine key on. */
+  /** Returns one page of lease ids, starting at the given storage key. */
   LeasePage list(byte[] from) {
     LeasePage.Builder page = LeasePage.newBuilder();
     state.scanArea(

@@ -6,8 +6,11 @@ import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.StateDigest;
 
 /**
- * Recomputes the incrementally updated hashes and counts from all records. For tests and the
- * simulator: both must agree at every position.
+ * The hashes and counts of an MVCC store, recomputed from all records. Tests and the simulator
+ * verify that they equal the incrementally maintained values at every log position.
+ *
+ * @param stateHash the hash of the whole state, including history
+ * @param keyspaceHash the hash of the current keys and values only
  */
 public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBytes) {
 

@@ -14,14 +14,18 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import java.io.IOException;
 
 /**
- * Executes one command. Never throws for any client input: every replica must give the same answer
- * (H30). Sessions keep refusals too, because a command that was refused must not take effect when
- * an earlier copy of it arrives late.
+ * Executes the commands of the etcd-style MVCC store. The executor never throws for any client
+ * input, because every replica must produce the same response. Client sessions, which deduplicate
+ * retries, also store rejections, so that a rejected command cannot take effect when a delayed
+ * duplicate arrives.
  */
 final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
-  /** The level from which large deletes are deferred and leases have owners. */
+  /**
+   * The feature level (cluster-wide format version) from which large deletes are deferred and
+   * leases have owners.
+   */
   private static final int LEVEL_3 = 3;
 
   private static final String UNKNOWN = "no operation this version knows";
@@ -49,9 +53,9 @@ final class MvccCommandExecutor {
   }
 
   /**
-   * Whether a command is accepted while the disk is nearly full. Deletes and compaction free space.
-   * Renewals are accepted so that no lease expires early, and settings because they may turn on
-   * compaction.
+   * Returns whether a command is accepted while the disk is nearly full. Deletes and compaction
+   * free space. Renewals are accepted so that no lease expires early, and settings because they may
+   * turn on compaction.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -64,7 +68,9 @@ final class MvccCommandExecutor {
   }
 
   /**
-   * @param fromClient whether a client sent it. Clients may not change the settings
+   * Executes a serialized command and returns the serialized result.
+   *
+   * @param fromClient whether a client sent the command. Clients may not change the settings
    */
   byte[] execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -72,7 +78,7 @@ final class MvccCommandExecutor {
       return refused(Status.STATUS_INVALID, "not a command");
     }
     if (!fromClient && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
-      // Skipping it would let this replica diverge from those that know it.
+      // Skipping the command would make this replica diverge from replicas that know it.
       throw new IllegalStateException("the log has a command that this version does not know");
     }
     if (fromClient && command.hasConfigure()) {
@@ -103,7 +109,7 @@ final class MvccCommandExecutor {
     };
   }
 
-  /** Hashes the operation as it was sent: a client repeats the same bytes. */
+  /** Hashes the operation's raw bytes, which are identical when a client retries. */
   private static int fingerprint(byte[] command) {
     HashStream64 hash = XXH3.hashStream();
     CodedInputStream input = CodedInputStream.newInstance(command);
@@ -113,7 +119,7 @@ final class MvccCommandExecutor {
         int tag = input.readTag();
         input.skipField(tag);
         int field = WireFormat.getTagFieldNumber(tag);
-        // The level may rise between two attempts.
+        // The feature level is excluded, because it may rise between retries.
         if (field > Command.ACKED_BELOW_FIELD_NUMBER && field != Command.LEVEL_FIELD_NUMBER) {
           hash.putBytes(command, start, input.getTotalBytesRead() - start);
         }
@@ -152,7 +158,7 @@ final class MvccCommandExecutor {
           compaction.raise(command.getRaiseRevision().getRevision());
         }
         case TICK -> {
-          // The entry's stamp has advanced the clock.
+          // The log entry's timestamp has already advanced the clock.
           if (command.getTick().getReclaimSpace()) {
             reclaimSpace.run();
           }

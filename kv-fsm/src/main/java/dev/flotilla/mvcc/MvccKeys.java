@@ -6,7 +6,12 @@ import dev.flotilla.kv.state.RecordKeys;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes engine keys; see the package documentation for the layout. */
+/**
+ * Encodes and decodes the storage keys of the etcd-style MVCC store. The first two bytes of a key
+ * are its area, which selects the kind of record: a client session, a lease, a key attached to a
+ * lease, a current or past value, an event, or a deferred delete (whose value has not been moved to
+ * the history yet). The package documentation has the full layout.
+ */
 final class MvccKeys {
   static final int SESSION = 0x0010;
   static final int LEASE = 0x0020;
@@ -40,7 +45,7 @@ final class MvccKeys {
     return key;
   }
 
-  /** The smallest key greater than {@code lease(id)}. */
+  /** Returns the smallest key greater than {@code lease(id)}. */
   static byte[] afterLease(long id) {
     return Arrays.copyOf(lease(id), AREA_BYTES + 9);
   }
@@ -60,7 +65,10 @@ final class MvccKeys {
     return key;
   }
 
-  /** The first key after all attachments of a lease; null if they end the area. */
+  /**
+   * Returns the exclusive upper bound of a lease's attachments, or null if they extend to the end
+   * of the area.
+   */
   static byte @Nullable [] afterAttachments(long id) {
     return id == -1 ? null : attachment(id + 1, ByteString.EMPTY);
   }
@@ -129,12 +137,12 @@ final class MvccKeys {
     return key;
   }
 
-  /** The revision of an event, or the one that ended a past value. */
+  /** Extracts the revision of an event, or the revision that replaced a past value. */
   static long revision(byte[] key) {
     return RecordKeys.getLong(key, key.length - REVISION_BYTES);
   }
 
-  /** The place of a change within its revision. */
+  /** Extracts the position of a change within its revision. */
   static int offset(byte[] key) {
     int offset = 0;
     for (int at = key.length - 4; at < key.length; at++) {

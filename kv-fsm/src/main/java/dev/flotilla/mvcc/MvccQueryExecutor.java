@@ -13,7 +13,9 @@ import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
 
-/** Answers queries, each within a bounded amount of work. */
+/**
+ * Executes the read-only queries of the etcd-style MVCC store, each with a bounded amount of work.
+ */
 final class MvccQueryExecutor {
   private static final int MAX_PAGE_KEYS = 10_000;
   private static final int MAX_PAGE_BYTES = 1 << 20;
@@ -86,7 +88,9 @@ final class MvccQueryExecutor {
   }
 
   /**
-   * @param wantedBytes 0 or more than the maximum = the maximum
+   * Reads one page of a range.
+   *
+   * @param wantedBytes the requested page size. The maximum is used if this is 0 or too large
    */
   private RangePage range(RangeRequest range, int wantedBytes) {
     int bytes = wantedBytes > 0 ? Math.min(wantedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;

@@ -7,11 +7,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** Reads and changes the stored state of a keyspace that is not running, for a restore. */
+/**
+ * Reads and rewrites the stored state of an etcd-style MVCC store offline, during a restore from a
+ * backup.
+ */
 public final class MvccRestore {
   private MvccRestore() {}
 
-  /** The highest of the log index, the revision and the number of leases granted. */
+  /** Returns the maximum of the log index, the revision and the number of leases granted. */
   public static long highestNumber(KvEngine engine) {
     MvccState state = new MvccState(engine);
     return Math.max(state.applied().index(), Math.max(state.revision(), state.grantedLeases()));
@@ -24,18 +27,21 @@ public final class MvccRestore {
   }
 
   /**
-   * Makes the state, which may be empty, the first of a new history. Keys keep their revisions.
-   * Leases get their full time to live when the first leader starts.
+   * Turns the state, which may be empty, into the initial state of a new history. Keys keep their
+   * revisions. Leases get their full time to live when the first leader starts.
    *
-   * @param origin the position of the state. Its index also becomes the revision, before which
-   *     nothing can be read or watched, and the count from which lease ids are made. So it must be
-   *     above every {@link #highestNumber} that the keyspace ever had
+   * @param origin the log position of the new state. Its index also becomes the store's revision,
+   *     before which nothing can be read or watched, and the counter from which lease ids are
+   *     generated. It must therefore exceed every {@link #highestNumber} that the store ever had
    */
   public static void rebase(KvEngine engine, AppliedPosition origin) {
     finish(new MvccState(engine), origin);
   }
 
-  /** The same, after writing keys at that revision. */
+  /**
+   * Writes the given keys at the revision {@code origin.index()}, and then rebases the state like
+   * {@link #rebase(KvEngine, AppliedPosition)}.
+   */
   public static void rebase(
       KvEngine engine, AppliedPosition origin, SortedMap<String, ByteString> keys) {
     MvccState state = new MvccState(engine);

@@ -6,8 +6,17 @@ import dev.flotilla.kv.state.SessionLimits;
 import dev.flotilla.proto.mvcc.v1.Settings;
 
 /**
- * Limits that decide a command's result. Replicated, because replicas with different limits would
- * diverge. The fields are described in mvcc.proto.
+ * The limits of the etcd-style MVCC store that affect a command's result. The limits are
+ * replicated, because replicas with different limits would diverge.
+ *
+ * @param maxOperations the maximum length of each list in a transaction
+ * @param maxChanges the maximum number of keys that one revision may change
+ * @param step the number of records that background cleanup removes per log entry
+ * @param sessionWindow the number of responses kept per client to deduplicate retries
+ * @param sessionTtlMillis how long responses are kept after a client's last command
+ * @param sessionRetiredMillis how long after that a late retry is still recognized and rejected
+ * @param keepRevisions the minimum number of revisions that auto-compaction keeps, or 0 to disable
+ *     it
  */
 public record MvccSettings(
     int maxCommandBytes,
@@ -46,9 +55,9 @@ public record MvccSettings(
   }
 
   /**
-   * Replaces 0 by the default.
+   * Converts the protobuf message, using the default for each field that is 0.
    *
-   * @throws IllegalArgumentException when a value is out of range
+   * @throws IllegalArgumentException if a value is out of range
    */
   public static MvccSettings of(Settings settings) {
     Settings merged = DEFAULT.toProto().toBuilder().mergeFrom(settings).build();

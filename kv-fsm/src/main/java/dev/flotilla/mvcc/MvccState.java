@@ -6,7 +6,10 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.mvcc.v1.Status;
 
-/** The state of the keyspace: its revisions, its settings and the time leases are measured by. */
+/**
+ * The replicated metadata of an etcd-style MVCC store: its revisions, its settings, and the start
+ * time of the current Raft term, at which the TTLs of leases restart.
+ */
 final class MvccState extends ReplicatedState {
   private static final int FORMAT = 1;
 
@@ -22,7 +25,10 @@ final class MvccState extends ReplicatedState {
   /** The oldest revision that can be read. */
   private long compactRevision;
 
-  /** History is removed up to this event. */
+  /**
+   * The revision up to which compacted history has been physically removed. {@code removedOffset}
+   * is the position within that revision.
+   */
   private long removedRevision;
 
   private int removedOffset;
@@ -30,10 +36,10 @@ final class MvccState extends ReplicatedState {
   private long term;
   private long termStartMillis;
 
-  /** Hash of the current keys only. */
+  /** The hash of the current keys and values, without history. */
   private long keyspaceHash;
 
-  /** Changes in the revision that is being written. */
+  /** The number of changes in the revision that is being written. */
   private int changes;
 
   private long revisionAtMark;
@@ -105,6 +111,7 @@ final class MvccState extends ReplicatedState {
     keyspaceHash = hashAtMark;
   }
 
+  /** Returns the deleted values that have not been moved to the history yet. */
   DeferredMoves deferred() {
     return deferred;
   }
@@ -126,7 +133,9 @@ final class MvccState extends ReplicatedState {
     return revision;
   }
 
-  /** The next change starts a new revision. No change, no new revision. */
+  /**
+   * Makes the next change start a new revision. The revision does not advance if nothing changes.
+   */
   void beginRevision() {
     changes = 0;
   }
@@ -147,7 +156,7 @@ final class MvccState extends ReplicatedState {
     return changes++;
   }
 
-  /** Adds the change of a current key to the hash of the keyspace. */
+  /** Updates the hash of the current keys by the given difference. */
   void hashKey(long change) {
     keyspaceHash += change;
   }
@@ -164,7 +173,7 @@ final class MvccState extends ReplicatedState {
     compactRevision = atRevision;
   }
 
-  /** Skips revisions without a change. */
+  /** Advances the revision to at least the given one, without changing any key. */
   void raiseRevision(long atLeast) {
     revision = Math.max(revision, atLeast);
   }
@@ -209,12 +218,12 @@ final class MvccState extends ReplicatedState {
     }
   }
 
-  /** Whether the current term has had no timestamped entry yet. */
+  /** Returns whether the current term has had no timestamped entry yet. */
   boolean awaitsTermStart() {
     return applied().term() > term;
   }
 
-  /** When the current leader started accepting commands. */
+  /** Returns when the current leader started accepting commands. */
   long termStartMillis() {
     return termStartMillis;
   }

@@ -14,15 +14,22 @@ import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;
 
 /**
- * The state machine of one ordered keyspace with history, transactions, leases and events. Its
- * commands, queries and results are {@code Command}, {@code CommandResult}, {@code Query} and
- * {@code QueryResult} of mvcc.proto, as bytes.
+ * The Raft state machine of an etcd-style MVCC store: ordered keys with history, transactions,
+ * leases and events. Commands, queries and their results are the serialized {@code Command}, {@code
+ * CommandResult}, {@code Query} and {@code QueryResult} messages of mvcc.proto. The leader drives
+ * expiry and compaction by proposing the commands that {@link #wake} returns.
  */
 public final class MvccStateMachine extends EngineStateMachine<MvccState> {
-  /** The engine frequently scans keys whose first two bytes are at least this number. */
+  /**
+   * A hint for the storage engine: keys whose first two bytes are at least this number are scanned
+   * frequently.
+   */
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
 
-  /** One array, so that an unchanged command is recognised without comparing bytes. */
+  /**
+   * The command that advances the replicated clock. The array is shared, so that a repeated command
+   * is recognized by reference.
+   */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
   private final MvccSettings initialSettings;
@@ -39,8 +46,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /**
    * Loads the state from the engine. Closing the state machine closes the engine.
    *
-   * @param initialSettings proposed by the first leader; only settings in the log are valid. Every
-   *     leader proposes its {@code keepRevisions}
+   * @param initialSettings the settings that the first leader proposes. Settings take effect only
+   *     through the log, and later leaders propose only their {@code keepRevisions}
    */
   public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
     super(engine, MvccState::new);
@@ -120,7 +127,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     return new Size(stats().keys(), stats().keyBytes());
   }
 
-  /** Metrics as of the last apply; may be called from any thread. */
+  /** Returns the metrics as of the last applied entry. May be called from any thread. */
   public MvccStats stats() {
     return stats;
   }
@@ -144,7 +151,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
               .setKeepRevisions(initialSettings.keepRevisions())
               .build());
     }
-    // Leases count from a term's first timestamp, so it must not wait for a client's write.
+    // Lease TTLs restart at a term's first timestamped entry, so that entry must not wait for a
+    // client's write.
     if (state.hasHistoryToRemove()
         || state.deferred().mayExist()
         || (state.awaitsTermStart() && !leases.isEmpty())) {

@@ -3,10 +3,10 @@ package dev.flotilla.mvcc;
 import dev.flotilla.raft.fsm.AppliedPosition;
 
 /**
- * Metrics of a state machine.
+ * The metrics of one replica of an etcd-style MVCC store.
  *
- * @param keyBytes size of keys and values, without history and overhead
  * @param compactRevision the oldest revision that can be read
+ * @param keyBytes the size of keys and values, without history and overhead
  */
 public record MvccStats(
     AppliedPosition applied,

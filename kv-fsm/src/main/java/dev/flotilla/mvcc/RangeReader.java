@@ -12,9 +12,9 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads ranges within the read budget of one call. */
+/** Executes etcd range requests on the MVCC store, within a budget of keys and bytes per call. */
 final class RangeReader {
-  /** What one query may read to count keys. */
+  /** The maximum number of keys that one query may read just to count them. */
   private static final int MAX_COUNTED_KEYS = 10_000;
 
   private static final int MAX_COUNTED_BYTES = 32 << 20;
@@ -54,12 +54,16 @@ final class RangeReader {
   }
 
   /**
-   * @param next the first key that was not read; null when the range is complete
+   * The portion of a range that fit into the budget.
+   *
+   * @param next the first key that was not read, or null if the range is complete
    */
   record Part(RangeResponse.Builder response, long revision, @Nullable ByteString next) {}
 
   /**
-   * @throws RefusedException when there is no key, or the revision cannot be read
+   * Reads a range until the budget is exhausted.
+   *
+   * @throws RefusedException if the request has no key, or its revision cannot be read
    */
   Part read(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);
@@ -69,8 +73,8 @@ final class RangeReader {
   }
 
   /**
-   * The same for a query. Keys that are only counted are not read again and again, so where the
-   * part ends depends on earlier queries.
+   * Like {@link #read}, but uses cached counts for keys that are only counted. Where the result
+   * ends then depends on earlier queries, so only queries may use this method.
    */
   Part readPage(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);
@@ -114,7 +118,7 @@ final class RangeReader {
     private final RangeRequest range;
     private final ReadBudget budget;
 
-    /** Null for key order. */
+    /** The requested sort order, or null for ascending key order. */
     private final @Nullable Comparator<KeyValue> order;
 
     private final boolean valueNeeded;
@@ -136,7 +140,7 @@ final class RangeReader {
               : (int) Math.min(range.getLimit(), Integer.MAX_VALUE - MAX_SURPLUS);
     }
 
-    /** Whether further keys change nothing but the count. */
+    /** Returns whether further keys affect only the count. */
     boolean onlyCounts() {
       return range.getCountOnly() || (order == null && more);
     }

@@ -16,7 +16,8 @@ final class RefusedException extends RuntimeException {
   }
 
   RefusedException(Status status, String message) {
-    super(message, null, false, false); // no stack trace: this is an answer, not a fault
+    // No stack trace is needed, because a rejection is a normal response.
+    super(message, null, false, false);
     this.status = status;
   }
 

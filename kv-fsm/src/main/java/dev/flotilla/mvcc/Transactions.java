@@ -22,12 +22,15 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Executes transactions. The caller rolls back a transaction that is refused halfway. */
+/**
+ * Executes etcd-style transactions on the MVCC store. If a transaction is rejected after some of
+ * its writes, the caller rolls it back.
+ */
 final class Transactions {
-  /** Keys that one transaction may read. */
+  /** The maximum number of keys that one transaction may read. */
   private static final int MAX_KEYS = 100_000;
 
-  /** What a comparison sees of a key that does not exist. */
+  /** The value that comparisons use for a key that does not exist. */
   private static final VersionedValue MISSING = new VersionedValue(0, 0, 0, 0, 0, new byte[0], 0);
 
   private final MvccState state;
@@ -46,8 +49,11 @@ final class Transactions {
   }
 
   /**
-   * @param mayDefer whether large deletes may use {@link DeferredMoves}
-   * @throws RefusedException possibly after some of the changes
+   * Validates and executes a transaction.
+   *
+   * @param mayDefer whether a large delete may move its values to the history later ({@link
+   *     DeferredMoves})
+   * @throws RefusedException if the transaction is rejected, possibly after some of its writes
    */
   TxnResponse execute(TxnRequest txn, boolean mayDefer) {
     TxnCheck.check(txn, state.settings().maxOperations());
@@ -62,7 +68,9 @@ final class Transactions {
     private final boolean mayDefer;
     private long deletedBytes;
 
-    /** Whether the comparisons of each transaction hold, in the order of their execution. */
+    /**
+     * The comparison result of the transaction and of each nested transaction, in execution order.
+     */
     private final Deque<Boolean> decisions = new ArrayDeque<>();
 
     Execution(boolean mayDefer) {
@@ -78,7 +86,10 @@ final class Transactions {
       return execute(txn);
     }
 
-    /** Nested comparisons, too, see the state before the first write. */
+    /**
+     * Evaluates all comparisons up front, so that nested transactions also see the state before the
+     * first write.
+     */
     private void decide(TxnRequest txn) {
       boolean holds = true;
       for (Compare compare : txn.getCompareList()) {
@@ -197,7 +208,10 @@ final class Transactions {
       return response.setHeader(header()).build();
     }
 
-    /** Deletes as many keys as may be in memory together. Returns the rest; null = none. */
+    /**
+     * Deletes as many keys as may be held in memory together. Returns the remaining interval, or
+     * null if the delete is complete.
+     */
     private @Nullable KeyInterval deletePart(
         KeyInterval interval, boolean previous, DeleteRangeResponse.Builder response) {
       record Found(ByteString key, VersionedValue value) {}

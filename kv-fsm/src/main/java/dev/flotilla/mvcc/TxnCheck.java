@@ -15,14 +15,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Validates both branches of a transaction without reading the store. */
+/** Validates both branches of an etcd-style transaction without reading the store. */
 final class TxnCheck {
   private TxnCheck() {}
 
   /**
-   * @param maxOperations limit for the longest list; a nested transaction gets its parent's
-   *     remainder
-   * @throws RefusedException for the first fault found
+   * Validates a transaction.
+   *
+   * @param maxOperations the maximum length of each list of comparisons or operations. A nested
+   *     transaction's limit is reduced by its parent's longest list
+   * @throws RefusedException for the first violation found
    */
   static void check(TxnRequest txn, int maxOperations) {
     checkOperations(txn, maxOperations);
@@ -115,8 +117,8 @@ final class TxnCheck {
     }
 
     /**
-     * An unbounded delete does not count: etcd's clients replace everything with such a delete and
-     * puts in one transaction.
+     * Adds a delete to the write set, unless it has no upper bound. etcd's clients replace all keys
+     * by combining such a delete with puts in one transaction.
      */
     private void addDelete(DeleteRangeRequest delete) {
       KeyInterval interval = KeyInterval.of(delete.getKey(), delete.getRangeEnd());

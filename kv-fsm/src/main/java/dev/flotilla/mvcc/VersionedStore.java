@@ -8,26 +8,36 @@ import dev.flotilla.kv.state.StateDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current value of each key and the history of all changes. A change writes the current value,
- * an event, and the value that it replaced.
+ * Stores the current value of each key of the MVCC store, and the history of all changes. A change
+ * writes the current value and an event, and moves the replaced value to the history. A large
+ * delete may defer moving its values to later log entries.
  */
 final class VersionedStore {
-  /** Value bytes that one revision moves to the history at once, if it may defer the rest. */
+  /**
+   * The value bytes that one revision moves to the history immediately, if it may defer the rest.
+   */
   static final int MOVED_AT_ONCE_BYTES = 2 << 20;
 
-  /** Limit of value bytes that one revision deletes, if it moves them all at once. */
+  /** The maximum value bytes that one revision may delete without deferral. */
   private static final long MAX_MOVED_BYTES = 64L << 20;
 
-  /** The limit if it may defer the moves. It still reads each value. */
+  /**
+   * The maximum value bytes that one revision may delete with deferral, which still reads each
+   * value.
+   */
   private static final long MAX_DEFERRED_BYTES = 1L << 30;
 
-  /** A smaller value costs less to move than to defer. */
+  /** The minimum size of a deferred value. A smaller value is cheaper to move than to defer. */
   private static final int MIN_DEFERRED_BYTES = 128;
 
   private static final int FORMAT = 1;
   private static final byte[] EMPTY = new byte[0];
 
-  /** An entry of the history. */
+  /**
+   * An event in the history.
+   *
+   * @param offset the position of the change within its revision
+   */
   record Change(long revision, int offset, boolean delete, ByteString key) {
     static Change parse(byte[] key, byte[] record) {
       RecordReader reader = new RecordReader(record, FORMAT);
@@ -47,7 +57,7 @@ final class VersionedStore {
     this.state = state;
   }
 
-  /** Limit of value bytes that one revision deletes. */
+  /** Returns the maximum value bytes that one revision may delete. */
   static long maxDeletedBytes(boolean mayDefer) {
     return mayDefer ? MAX_DEFERRED_BYTES : MAX_MOVED_BYTES;
   }
@@ -61,9 +71,9 @@ final class VersionedStore {
   }
 
   /**
-   * Writes the key in the revision that is being written.
+   * Puts a key as part of the revision that is being written.
    *
-   * @param before its current value
+   * @param before the key's current value, or null if it is absent
    */
   void put(ByteString key, @Nullable VersionedValue before, ByteString value, long lease) {
     int offset = state.nextChange();
@@ -137,13 +147,15 @@ final class VersionedStore {
     }
   }
 
-  /** The value that a change replaced; null when there was none or it was compacted. */
+  /**
+   * Returns the value that a change replaced, or null if there was none or it has been compacted.
+   */
   @Nullable VersionedValue replacedBy(Change change) {
     byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset()));
     return record == null ? null : state.deferred().pastValue(change.key(), record);
   }
 
-  /** The value that a put wrote. */
+  /** Returns the value that a put wrote. */
   VersionedValue writtenBy(Change change) {
     VersionedValue current = get(change.key());
     if (current != null
@@ -151,7 +163,7 @@ final class VersionedStore {
         && current.offset() == change.offset()) {
       return current;
     }
-    // Overwritten since: the value is stored under the key's next change.
+    // The value has since been replaced, so it is stored under the key's next change.
     @Nullable VersionedValue[] found = new @Nullable VersionedValue[1];
     state.scanArea(
         MvccKeys.past(change.key(), change.revision(), change.offset() + 1),

@@ -7,13 +7,14 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
 
 /**
- * A stored value with its revisions.
+ * A version of a key's value in the etcd-style MVCC store.
  *
- * @param revision of the write
- * @param offset position of this write among the writes of its revision
- * @param version number of writes since the key was created
- * @param lease 0 = none
- * @param valueAt offset of the value in {@code bytes}
+ * @param revision the revision of the write
+ * @param offset the position of the write within its revision
+ * @param version the number of writes since the key was created
+ * @param lease the id of the attached lease, or 0 if there is none
+ * @param bytes the encoded record
+ * @param valueAt the index in {@code bytes} at which the value starts
  */
 record VersionedValue(
     long revision,

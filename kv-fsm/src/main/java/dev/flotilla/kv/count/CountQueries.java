@@ -17,7 +17,11 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
-/** Answers {@link CountKeyspace} from a replica's counters. */
+/**
+ * Answers {@link CountKeyspace}, the query behind Redis's DBSIZE and INFO, from a replica's
+ * counters. The count excludes slots that are in a move (slot migration). The count of a single
+ * database also excludes due keys, which have expired but are still stored.
+ */
 public final class CountQueries {
   /** Limits how many entries of the expiry index one query reads. */
   private static final int MAX_DUE_RECORDS = 10_000;
@@ -69,7 +73,8 @@ public final class CountQueries {
   }
 
   /**
-   * Moves and large transactions suspend the expiry of some keys, which the counter cannot tell.
+   * Returns whether the counter of due keys is accurate. Moves and the write intents (stored locks)
+   * of large transactions suspend the expiry of some keys, which the counter does not track.
    */
   private boolean canUseDueCounter() {
     return !state.transfers().holdsAny()
@@ -80,7 +85,7 @@ public final class CountQueries {
   /** Subtracts the expired keys that are still stored. Returns false if it cannot find them all. */
   private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
     List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
-    // Entries that came due during a move are outside the index until they are resumed.
+    // Entries that expired during a move are missing from the index until they are reinserted.
     if (entries.size() > MAX_DUE_RECORDS || state.deferred().canResume()) {
       return false;
     }
@@ -97,9 +102,10 @@ public final class CountQueries {
   }
 
   /**
-   * A write lock may belong to a transaction that has been acknowledged, so the caller must wait
-   * for it. A locked key that is past its deadline is neither present nor absent until its lock
-   * ends, so every caller must wait for that one.
+   * Returns when the oldest lock that may affect the database's count was taken. A write lock may
+   * belong to an acknowledged transaction, so the caller must wait for it. A locked key that is
+   * past its expiry time is neither present nor absent until it is unlocked, so its lock is
+   * reported with time 0, which makes every caller wait.
    */
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);

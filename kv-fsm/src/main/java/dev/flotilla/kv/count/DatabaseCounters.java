@@ -17,11 +17,16 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A replica's key counters. The package's description explains how they stay correct. */
+/**
+ * A replica's key counters for the Redis databases. The counters are updated on every write and
+ * stored in the state machine's header record. If they are missing, an incremental scan rebuilds
+ * them. Keys of slots in a move (slot migration) are also counted separately, so that queries can
+ * subtract them.
+ */
 public final class DatabaseCounters implements KeyListener {
   private static final int VERSION = 1;
 
-  // The steps of a scan are short, because the replica applies nothing meanwhile.
+  // Scan steps are short, because the replica cannot apply entries during a step.
   private static final int RECORDS_PER_COMMIT = 128;
   private static final int RECORDS_PER_QUERY = 4_096;
 
@@ -30,7 +35,7 @@ public final class DatabaseCounters implements KeyListener {
   private final DueKeyCounter due;
   private SlotSetCounter stored = ofAllSlots();
 
-  // The slots of the last moves that a query has met. These two counters are only in memory.
+  // These two in-memory counters cover the slots that were moving at the time of the last query.
   private SlotSetCounter outgoing = ofNoSlots();
   private SlotSetCounter incoming = ofNoSlots();
 
@@ -42,6 +47,7 @@ public final class DatabaseCounters implements KeyListener {
     due = new DueKeyCounter(state);
   }
 
+  /** Returns the counter of keys that have expired but are still stored. */
   public DueKeyCounter due() {
     return due;
   }
@@ -56,7 +62,10 @@ public final class DatabaseCounters implements KeyListener {
     return new SlotSetCounter(new BitSet());
   }
 
-  /** Reads what {@link #writeTo} has appended to the header, or starts a scan without it. */
+  /**
+   * Reads the counters that {@link #writeTo} appended to the header, or starts a scan if they are
+   * missing.
+   */
   public void load(RecordReader header) {
     stored = ofAllSlots();
     outgoing = ofNoSlots();
@@ -87,7 +96,7 @@ public final class DatabaseCounters implements KeyListener {
     stored.replace(database, key, before, after);
     outgoing.replace(database, key, before, after);
     incoming.replace(database, key, before, after);
-    // The copy that a move replaces or trims expires in the group that serves its slot.
+    // The expiry of a key in a moving slot is counted by the group that serves the slot.
     if (before != null
         && !before.isLive(state.clockMillis())
         && !state.transfers().holds(KeyCodec.slotOf(key))) {
@@ -95,7 +104,9 @@ public final class DatabaseCounters implements KeyListener {
     }
   }
 
-  /** Advances the first scan, so that a follower has its counters by the time it leads. */
+  /**
+   * Advances the initial scan, so that a follower has its counters by the time it becomes leader.
+   */
   public void afterCommit() {
     stored.advance(engine, RECORDS_PER_COMMIT);
   }
@@ -104,7 +115,9 @@ public final class DatabaseCounters implements KeyListener {
     return expiredKeys;
   }
 
-  /** Returns the totals of the slots that no move holds, or null if a scan needs more steps. */
+  /**
+   * Returns the totals of the slots that are not being moved, or null if a scan needs more steps.
+   */
   @Nullable DatabaseTotals countServed() {
     outgoing = counterFor(state.transfers().outgoing(), outgoing);
     incoming = counterFor(state.transfers().incoming(), incoming);
@@ -124,9 +137,10 @@ public final class DatabaseCounters implements KeyListener {
     return last.hasSlots(move.slots()) ? last : new SlotSetCounter(move.slots());
   }
 
-  /** Describes each count that differs from the keys in the ordered index. It reads them all. */
+  /** Reads all keys of the databases, and returns a description of each counter that is wrong. */
   public List<String> audit() {
-    // A read may make the engine write, which it must not do during a scan.
+    // The keys are collected first, because a read may trigger an engine write, which is not
+    // allowed during a scan.
     List<byte[]> keys = new ArrayList<>();
     scanIndex(keys::add);
     List<String> wrong = new ArrayList<>();
@@ -149,7 +163,10 @@ public final class DatabaseCounters implements KeyListener {
     return wrong;
   }
 
-  /** Visits the databases' record keys while the visitor agrees. Returns false if there is none. */
+  /**
+   * Visits the record keys of all databases until the visitor returns false. Returns whether any
+   * key exists.
+   */
   private boolean scanIndex(Predicate<byte[]> visitor) {
     boolean[] found = {false};
     engine.scan(

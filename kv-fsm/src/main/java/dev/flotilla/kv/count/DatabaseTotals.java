@@ -5,7 +5,10 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 
-/** Counts each database's keys and its keys with a TTL, and sums the deadlines of the latter. */
+/**
+ * The totals of each Redis database: the number of keys, the number of keys with a TTL, and the sum
+ * of their expiry times.
+ */
 final class DatabaseTotals {
   private final long[] keys = new long[Databases.COUNT];
   private final long[] keysWithTtl = new long[Databases.COUNT];
@@ -14,8 +17,10 @@ final class DatabaseTotals {
   private final long[] deadlineSeconds = new long[Databases.COUNT];
 
   /**
-   * @param sign 1 to add a key, -1 to subtract it
-   * @param expiresAtMillis 0 for a key without a TTL
+   * Adds or subtracts one key.
+   *
+   * @param sign 1 to add the key, or -1 to subtract it
+   * @param expiresAtMillis the key's expiry time, or 0 if it has no TTL
    */
   void add(int sign, int database, long expiresAtMillis) {
     keys[database] += sign;
@@ -57,8 +62,8 @@ final class DatabaseTotals {
   }
 
   /**
-   * Writes the totals in fixed widths, which accept any value, so that even a wrong count cannot
-   * stop a replica.
+   * Writes the totals as fixed-width numbers. Unlike varints, these accept negative values, so even
+   * a wrong count cannot crash a replica.
    */
   void writeTo(RecordWriter writer) {
     for (int database = 0; database < Databases.COUNT; database++) {

@@ -8,9 +8,10 @@ import dev.flotilla.kv.state.ReplicatedState;
 import java.util.Arrays;
 
 /**
- * Counts each database's due entries in the expiry index, so that queries during a mass expiry need
- * not read every record. Queries scan the index in steps, and writes update the part that has been
- * scanned. The counts are only in memory.
+ * Counts each Redis database's due keys (keys that have expired but are still stored), so that
+ * queries during a mass expiry need not read every record. Queries scan the expiry index
+ * incrementally, and writes update the counts for the range already scanned. The counts exist only
+ * in memory.
  */
 public final class DueKeyCounter implements ExpiryIndex.Listener {
   private static final int ENTRIES_PER_QUERY = 10_000;
@@ -43,7 +44,10 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
     }
   }
 
-  /** Returns true if two data records lie in one database, which is known to have no due entry. */
+  /**
+   * Returns true if the two record keys belong to the same database, and that database is known to
+   * have no due keys.
+   */
   public boolean noneDueBetween(byte[] first, byte[] last, ExpiryIndex expiry, long nowMillis) {
     int database = Databases.of(first);
     return database != Databases.NONE
@@ -56,14 +60,14 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
   boolean advance(ExpiryIndex expiry, long nowMillis) {
     byte[] target = indexKeyAt(nowMillis + 1);
     if (isCounted(target)) {
-      // Queries that have waited may arrive out of the order of their times.
+      // The target is behind the cursor, because delayed queries may arrive out of timestamp order.
       if (Arrays.equals(scan(-1, target, end), end)) {
         end = target;
       } else {
         reset();
       }
     } else {
-      // Starting at the earliest entry skips the tombstones of the swept ones.
+      // Starting at the earliest entry skips the tombstones of removed entries.
       byte[] earliest = indexKeyAt(expiry.earliestMillis().orElse(Long.MAX_VALUE));
       end = scan(1, isCounted(earliest) ? end : earliest, target);
     }
@@ -97,7 +101,10 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
     }
   }
 
-  /** Accepts the key of any record that expires, such as a session's. */
+  /**
+   * Returns the database of any expiring record, or {@code Databases.NONE} if it belongs to none,
+   * as with a client session.
+   */
   static int databaseOf(byte[] recordKey) {
     return RecordKind.of(recordKey).countedKeys() > 0 ? Databases.of(recordKey) : Databases.NONE;
   }

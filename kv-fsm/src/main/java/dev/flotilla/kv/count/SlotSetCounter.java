@@ -11,11 +11,12 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys in a set of slots while they are being written, like an online index build: a
- * scan counts the existing keys in steps, and a write counts only if the scan has passed its key.
+ * Counts the Redis databases' keys in a set of slots while writes continue, like an online index
+ * build: a scan counts the existing keys in steps, and a write is counted only if the scan has
+ * passed its key.
  */
 final class SlotSetCounter {
-  // A step's budget is in units of one small record.
+  // The budget of a scan step is measured in reads of one small record.
   private static final int SEEK_COST = 8;
   private static final int BYTES_PER_UNIT = 1 << 10;
 
@@ -27,9 +28,7 @@ final class SlotSetCounter {
 
   private int budget;
 
-  /**
-   * @param slots must not change afterwards
-   */
+  /** Creates a counter for the given slots. The caller must not modify the set afterwards. */
   SlotSetCounter(BitSet slots) {
     this.slots = slots;
     cursor = firstKeyFrom(0);
@@ -52,7 +51,7 @@ final class SlotSetCounter {
     return totals;
   }
 
-  /** Whether the totals include the record with this key. */
+  /** Returns whether the totals include the record with this key. */
   boolean covers(byte[] key) {
     return slots.get(KeyCodec.slotOf(key))
         && (cursor == null || Arrays.compareUnsigned(key, cursor) < 0);
@@ -71,7 +70,8 @@ final class SlotSetCounter {
   }
 
   /**
-   * Scans about so many further records. The engine must have all writes that were counted.
+   * Scans approximately the given number of further records. All counted writes must have reached
+   * the engine.
    *
    * @return whether the scan is complete
    */
@@ -86,7 +86,8 @@ final class SlotSetCounter {
   private void scan(KvEngine engine) {
     for (byte[] from = cursor; from != null && budget > 0; from = cursor) {
       int slot = KeyCodec.slotOf(from);
-      cursor = firstKeyFrom(slot + 1); // unless the budget ends within the slot
+      // The visitor moves the cursor back if the budget runs out within this slot.
+      cursor = firstKeyFrom(slot + 1);
       engine.scan(from, KeyCodec.data(slot, Databases.END), this::visit);
       budget -= SEEK_COST;
     }

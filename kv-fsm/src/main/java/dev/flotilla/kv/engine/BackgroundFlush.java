@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A write to an engine, optionally followed by a flush. The first thread that needs it runs it. */
+/**
+ * A task that writes a batch to a storage engine, and optionally flushes the engine. The task runs
+ * at most once: on a background thread, or on the first thread that waits for it.
+ */
 final class BackgroundFlush implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundFlush.class);
 
@@ -23,8 +26,11 @@ final class BackgroundFlush implements Runnable {
   private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
   /**
-   * @param freedBytes see {@link KvEngine#freed}
-   * @param durable called after a flush; null = no flush
+   * Creates the task.
+   *
+   * @param freedBytes the size of the data that the writes make obsolete; see {@link
+   *     KvEngine#freed}
+   * @param durable the callback to run after the flush, or null to skip the flush
    */
   BackgroundFlush(KvEngine engine, KvWrites writes, long freedBytes, @Nullable Runnable durable) {
     this.freedBytes = freedBytes;
@@ -33,7 +39,10 @@ final class BackgroundFlush implements Runnable {
     this.durable = durable;
   }
 
-  /** Runs the write unless another thread has started it. Never throws; {@link #await} does. */
+  /**
+   * Runs the write unless another thread has started it. Any failure is thrown by {@link #await}
+   * instead.
+   */
   @Override
   public void run() {
     if (!started.compareAndSet(false, true)) {
@@ -52,8 +61,8 @@ final class BackgroundFlush implements Runnable {
   }
 
   /**
-   * A flush without disk space loses nothing: the engine holds the write, and the next flush
-   * includes it.
+   * Flushes the engine, unless the disk is full. Skipping the flush loses nothing, because the
+   * engine retains the write and the next flush includes it.
    */
   private void flush(Runnable onDurable) {
     try {
@@ -69,9 +78,9 @@ final class BackgroundFlush implements Runnable {
   }
 
   /**
-   * Waits for the write, and runs it if no thread has started.
+   * Waits for the write, and runs it if no other thread has started it.
    *
-   * @throws RuntimeException the engine's exception
+   * @throws RuntimeException if the engine failed
    */
   void await() {
     run();
@@ -86,21 +95,24 @@ final class BackgroundFlush implements Runnable {
     }
   }
 
-  /** Prevents the write, or waits for its end if it has started. */
+  /** Cancels the write, or waits for it to finish if it has already started. */
   void abandon() {
     if (!started.compareAndSet(false, true)) {
       completion.handle((done, failure) -> done).join();
     }
   }
 
-  /** Whether the write has ended and needs no retry. Only a lack of disk space is retried. */
+  /**
+   * Returns whether the write has finished and needs no retry. Only a write that ran out of disk
+   * space is retried.
+   */
   boolean isDone() {
     return completion.isDone()
         && !(completion.isCompletedExceptionally()
             && completion.exceptionNow() instanceof NoSpaceException);
   }
 
-  /** A new attempt of a failed write. */
+  /** Returns a new task that retries this write. */
   BackgroundFlush retry() {
     return new BackgroundFlush(engine, writes, freedBytes, durable);
   }

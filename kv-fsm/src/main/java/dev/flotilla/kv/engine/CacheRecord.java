@@ -6,9 +6,10 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * One record in the circular buffer of a {@link WriteBackCache}: state (4 bytes), capacity for the
- * value (4), key length (4), value length or -1 for an absent key (4), position of the previous
- * record in its chain (8), key, value, unused capacity. In memory only.
+ * Reads and writes a record in the circular buffer of a {@link WriteBackCache}. The in-memory
+ * layout is: state (4 bytes), capacity for the value (4), key length (4), value length or -1 for an
+ * absent key (4), position of the previous record in the linked list for the key's prefix (8), key,
+ * value, unused capacity. A record is dirty if it must be written back to the storage engine.
  */
 final class CacheRecord {
   static final int HEAD_BYTES = 24;
@@ -34,7 +35,7 @@ final class CacheRecord {
 
   private CacheRecord() {}
 
-  /** Size in the buffer of a record with this capacity for the value. */
+  /** Returns the size in the buffer of a record with the given key length and value capacity. */
   static int size(int keyLength, int capacity) {
     return (HEAD_BYTES + keyLength + capacity + ALIGNMENT - 1) & -ALIGNMENT;
   }
@@ -60,7 +61,7 @@ final class CacheRecord {
     System.arraycopy(value, 0, buffer, offset + HEAD_BYTES + key.length, value.length);
   }
 
-  /** Overwrites the value, which must fit, and marks the record as unwritten. */
+  /** Overwrites the value, which must fit, and marks the record as dirty. */
   static void replace(byte[] buffer, int offset, byte[] value) {
     INT.set(buffer, offset, UNWRITTEN);
     INT.set(buffer, offset + VALUE_LENGTH, lengthOf(value));
@@ -118,7 +119,7 @@ final class CacheRecord {
     return Arrays.copyOfRange(buffer, from, from + length);
   }
 
-  /** In the order of unsigned bytes. */
+  /** Compares the keys of two records as unsigned bytes. */
   static int compareKeys(byte[] buffer, int offset, int otherOffset) {
     int from = offset + HEAD_BYTES;
     int otherFrom = otherOffset + HEAD_BYTES;
@@ -131,7 +132,7 @@ final class CacheRecord {
         otherFrom + keyLength(buffer, otherOffset));
   }
 
-  /** The key's first two bytes as a number. */
+  /** Returns the key's first two bytes as an unsigned number. */
   static int prefix(byte[] key) {
     return prefix(key, 0, key.length);
   }

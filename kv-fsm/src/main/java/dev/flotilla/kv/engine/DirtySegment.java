@@ -5,9 +5,10 @@ import java.util.Arrays;
 import java.util.function.BiConsumer;
 
 /**
- * The unwritten records of a part of a {@link WriteBackCache}, each key once with its newest value.
- * Sorted by key, which is the cheapest order for the engine. May be read by any thread while that
- * part of the buffer does not change.
+ * The dirty records in one segment of a {@link WriteBackCache}'s circular buffer, as a write batch.
+ * Each key appears once with its newest value, in key order, which is the cheapest order for the
+ * storage engine. Any thread may read the batch as long as that segment of the buffer does not
+ * change.
  */
 final class DirtySegment implements KvWrites {
   /** Length of the key prefix that is compared as a number. */
@@ -25,8 +26,10 @@ final class DirtySegment implements KvWrites {
   private final int records;
 
   /**
-   * @param to position after the last record
-   * @param records number of unwritten records
+   * Creates a view of a segment.
+   *
+   * @param to the position after the last record
+   * @param records the number of dirty records
    */
   DirtySegment(byte[] buffer, long from, long to, int records) {
     this.buffer = buffer;

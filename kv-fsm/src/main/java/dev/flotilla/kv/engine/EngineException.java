@@ -2,7 +2,10 @@ package dev.flotilla.kv.engine;
 
 import dev.flotilla.raft.fsm.StateStorageException;
 
-/** The engine's disk failed or its files are damaged. The node must stop (H30). */
+/**
+ * Thrown when the storage engine's disk has failed or its files are corrupt. This exception must
+ * not be swallowed: the node has to stop (H30 in docs/internals/hazards.md).
+ */
 public final class EngineException extends StateStorageException {
   private static final long serialVersionUID = 1L;
 
@@ -22,7 +25,7 @@ public final class EngineException extends StateStorageException {
     super(message, damage);
   }
 
-  /** The stored data is corrupt. */
+  /** Returns an exception that reports corrupt stored data. */
   static EngineException damaged(String message) {
     return new EngineException(message, true);
   }

@@ -15,13 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folder of one engine: generations {@code db-1, db-2, …} and the file ACTIVE, which names the
- * generation in use. A new generation is written completely and made durable first. Then a rename
- * replaces ACTIVE atomically (H33, H42), so that a crash at any point leaves exactly one valid
- * generation in use.
+ * Manages the directory of one storage engine. The directory contains generations, which are
+ * complete databases named {@code db-1, db-2, …}, and the file ACTIVE, which names the generation
+ * in use. A new generation is first written completely and made durable. A rename then replaces
+ * ACTIVE atomically, so that a crash at any point leaves exactly one valid generation in use (H33
+ * and H42 in docs/internals/hazards.md).
  *
- * <p>ACTIVE.next exists before the first generation does. This distinguishes an interrupted first
- * start, which can be repeated, from a store that has data but lost ACTIVE.
+ * <p>ACTIVE.next is created before the first generation. This distinguishes an interrupted first
+ * start, which can be repeated, from a store that has data but has lost ACTIVE.
  */
 final class EngineFolders {
   private static final Logger LOG = LoggerFactory.getLogger(EngineFolders.class);
@@ -37,7 +38,10 @@ final class EngineFolders {
     createDirectoriesDurably(home);
   }
 
-  /** The generation in use, or null when none was ever activated. Replaces a lost ACTIVE. */
+  /**
+   * Returns the generation in use, or null if none was ever activated. Recreates ACTIVE if it was
+   * lost.
+   */
   @Nullable Path active() throws IOException {
     String name;
     try {
@@ -52,8 +56,9 @@ final class EngineFolders {
   }
 
   /**
-   * If only one generation exists, it was the active one: an install deletes the old generation
-   * only after activating the new one.
+   * Determines the active generation when ACTIVE is missing. If only one generation exists, it was
+   * the active one, because installing a snapshot deletes the old generation only after activating
+   * the new one.
    */
   private @Nullable Path withoutActive() throws IOException {
     List<Path> generations =
@@ -70,13 +75,16 @@ final class EngineFolders {
       return null;
     }
     LOG.warn("event=active-file-lost store={} using={}", home, only.getFileName());
-    // Not through ACTIVE.next: a crash before the rename would look like an interrupted first
-    // start.
+    // ACTIVE.next is not used here, because a crash before the rename would look like an
+    // interrupted first start.
     activate(only, RESTORED_ACTIVE);
     return only;
   }
 
-  /** The path of the first generation, to be activated when it is complete. */
+  /**
+   * Creates ACTIVE.next and returns the path of the first generation, which the caller activates
+   * once it is complete.
+   */
   Path first() throws IOException {
     writeName(firstGeneration(), NEXT_ACTIVE);
     fsyncDirectory(home);
@@ -87,7 +95,7 @@ final class EngineFolders {
     return home.resolve(GENERATION + 1);
   }
 
-  /** The path of a new generation, with a number higher than all existing ones. */
+  /** Returns the path for a new generation, with a number higher than all existing ones. */
   Path next() throws IOException {
     long highest = 0;
     for (Path path : list(home)) {
@@ -113,9 +121,9 @@ final class EngineFolders {
   }
 
   /**
-   * Deletes all other generations and leftovers of a crash.
+   * Deletes all other generations and any files left by a crash.
    *
-   * @param keep null when no generation was ever activated
+   * @param keep the generation to keep, or null if none was ever activated
    */
   void clean(@Nullable Path keep) throws IOException {
     // Without ACTIVE.next, a half-deleted first generation would count as data after a crash.
@@ -127,7 +135,7 @@ final class EngineFolders {
     }
   }
 
-  /** A path for scratch files on the same file system. Deletes existing ones. */
+  /** Returns a path for scratch files on the same file system, after deleting any existing ones. */
   Path scratch() throws IOException {
     Path scratch = home.resolve("scratch");
     FileTree.delete(scratch);
@@ -152,7 +160,7 @@ final class EngineFolders {
     }
   }
 
-  /** The number of a generation, 0 when the name is not one. */
+  /** Returns the number in a generation's name, or 0 if the name does not denote a generation. */
   private static long number(String name) {
     if (!name.matches(GENERATION + "[1-9][0-9]{0,17}")) {
       return 0;

@@ -11,9 +11,10 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * File format of the in-memory engine: magic and version (8 bytes), number of entries (8), for each
- * entry key length (4), value length (4), key and value, then the CRC32C (4) of everything before.
- * Big endian. No data may follow.
+ * Reads and writes the file that holds the entire content of the in-memory storage engine. The
+ * format is: magic and version (8 bytes), number of entries (8), for each entry key length (4),
+ * value length (4), key and value, then the CRC32C (4) of everything before. Numbers are
+ * big-endian, and no data may follow the checksum.
  */
 final class EngineImage {
   private static final long MAGIC = 0x464C_4B56_494D_0001L; // FLKVIM, version 1

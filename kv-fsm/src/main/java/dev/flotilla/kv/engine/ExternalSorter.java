@@ -53,7 +53,10 @@ public final class ExternalSorter implements AutoCloseable {
     }
   }
 
-  /** Passes on a partition's records. Every partition must be drained, in ascending order. */
+  /**
+   * Passes a partition's records to the sink in key order. Every partition must be drained, in
+   * ascending order.
+   */
   public void drain(int partition, BiConsumer<byte[], byte[]> sink) {
     if (!merging) {
       merging = true;
@@ -150,7 +153,10 @@ public final class ExternalSorter implements AutoCloseable {
   @SuppressWarnings("ArrayRecordComponent")
   private record Buffered(int partition, long abbreviatedKey, byte[] key, byte[] value) {}
 
-  /** A cursor in a run. It holds no value, because thousands of runs may each be at a large one. */
+  /**
+   * A cursor over a sorted run. Values are not read ahead, because thousands of cursors could each
+   * be positioned at a large value.
+   */
   private final class Run {
     private final long end;
     private final ByteBuffer buffer;

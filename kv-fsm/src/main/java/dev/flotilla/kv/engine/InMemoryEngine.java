@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine that keeps all data on the heap; a flush writes one image file. For simulation and
- * tests, with small stores and a simulated disk.
+ * A storage engine that keeps all data on the heap, and writes it to a single image file on each
+ * flush. The engine is meant for simulation and tests, with small stores and a simulated disk.
  *
- * <p>Like the production engine it limits unflushed data: a write beyond the limit flushes first,
- * and is refused when the disk is full.
+ * <p>Like the production engine, it limits unflushed data: a write beyond the limit flushes first,
+ * and is rejected if the disk is full.
  */
 public final class InMemoryEngine implements KvEngine {
   private static final String IMAGE = "IMAGE";
@@ -30,7 +30,7 @@ public final class InMemoryEngine implements KvEngine {
   private long unflushedBytes;
   private boolean closed;
 
-  /** An engine that flushes only on {@link #flush}. */
+  /** Opens an engine that flushes only when {@link #flush} is called. */
   public InMemoryEngine(Disk disk, String directory) {
     this(disk, directory, Long.MAX_VALUE);
   }
@@ -148,8 +148,8 @@ public final class InMemoryEngine implements KvEngine {
   }
 
   /**
-   * The rename is atomic: a crash before it leaves the old image, a crash after it the new one (H33
-   * in docs/internals/hazards.md).
+   * Replaces the image file by an atomic rename, so that a crash leaves either the old or the new
+   * image (H33 in docs/internals/hazards.md).
    */
   private void replaceImage(NavigableMap<byte[], byte[]> content) throws IOException {
     String next = directory + "/" + NEXT_IMAGE;

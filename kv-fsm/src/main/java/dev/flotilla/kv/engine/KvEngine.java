@@ -6,22 +6,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered store of byte strings; keys are compared as unsigned bytes. Not thread-safe.
+ * The storage engine below a state machine: an ordered store of byte strings, whose keys are
+ * compared as unsigned bytes. Not thread-safe.
  *
  * <p>Writes are atomic but not durable. After a crash the store is in the state after some {@link
- * #write}, at or after the last {@link #flush}, and never contains part of a write (H36). The
- * caller replays lost writes.
+ * #write}, at or after the last {@link #flush}, and never contains part of a write (H36 in
+ * docs/internals/hazards.md). The caller replays lost writes.
  *
- * <p>Every method throws {@link EngineException} when the disk fails; the engine is unusable
- * afterwards. When the disk is only full, a write or an install throws {@link
- * dev.flotilla.raft.fsm.NoSpaceException}: nothing has changed, and reads still work. Neither side
- * changes arrays that were passed or returned.
+ * <p>Every method throws {@link EngineException} if the disk fails, and the engine is unusable
+ * afterwards. If the disk is merely full, a write or an install throws {@link
+ * dev.flotilla.raft.fsm.NoSpaceException}: nothing has changed, and reads still work. Neither the
+ * engine nor the caller may modify arrays that were passed or returned.
  */
 public interface KvEngine extends AutoCloseable {
-  /** Stands for the value of a key that is deleted or known to be absent. Reads never return it. */
+  /** The sentinel value of a key that is deleted or known to be absent. Reads never return it. */
   byte[] ABSENT = new byte[0];
 
-  /** Compares by identity, because a value may be empty. */
+  /**
+   * Returns whether the value is {@link #ABSENT}. Compares by identity, because a real value may be
+   * empty.
+   */
   @SuppressWarnings("ReferenceEquality")
   static boolean isAbsent(byte[] value) {
     return value == ABSENT;
@@ -34,12 +38,12 @@ public interface KvEngine extends AutoCloseable {
     boolean visit(byte[] key, byte[] value);
   }
 
-  /** Null when absent. */
+  /** Returns the key's value, or null if the key is absent. */
   byte @Nullable [] get(byte[] key);
 
   /**
-   * Reads many keys at once. A key that is not passed to {@code found} may still be there: the
-   * engine may stop at a limit of bytes, and leaves it to {@link #get} to report damage.
+   * Reads several keys in one best-effort call. A key that is not passed to {@code found} may still
+   * exist, because the engine may stop at a size limit, and only {@link #get} reports corruption.
    */
   default void getSome(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
     for (byte[] key : keys) {
@@ -51,20 +55,20 @@ public interface KvEngine extends AutoCloseable {
   }
 
   /**
-   * A hint that these keys are about to be read, before the next write. It changes no result.
+   * Hints that the keys will be read before the next write. The hint changes no result.
    *
-   * @param keys called only if the hint is likely to help
+   * @param keys supplies the keys, and is called only if prefetching is likely to help
    */
   default void willRead(Supplier<List<byte[]>> keys) {}
 
   /**
-   * Visits the entries in {@code [from, to)}, until the visitor returns false. The visitor must not
+   * Visits the entries in {@code [from, to)} until the visitor returns false. The visitor must not
    * write to the engine.
    *
-   * <p>Give the closest bound that is known: to find the next entry, a scan passes all deletion
-   * markers up to the bound.
+   * <p>Callers should pass the tightest known bound, because finding the next entry may require
+   * skipping all tombstones up to the bound.
    *
-   * @param to null = no bound
+   * @param to the exclusive upper bound, or null for none
    */
   void scan(byte[] from, byte @Nullable [] to, Visitor visitor);
 
@@ -74,46 +78,50 @@ public interface KvEngine extends AutoCloseable {
   }
 
   /**
-   * Runs a series of scans, which cost less if each begins after the one before. It changes no
-   * result. The series must not write, nor start another.
+   * Runs a series of scans, which are cheaper if each begins after the previous one. The results
+   * are the same as for separate scans. The series must not write or start another series.
    */
   default void scanSeries(Runnable scans) {
     scans.run();
   }
 
-  /** How many deletion markers scans have passed so far. A visitor may ask. */
+  /**
+   * Returns the number of tombstones that scans have skipped so far. May be called from a visitor.
+   */
   default long skippedMarkers() {
     return 0;
   }
 
   /**
-   * Tells the engine that earlier writes have deleted records of about this size, or made them
-   * smaller. A delete alone does not show how much space a compaction would give back.
+   * Reports that earlier writes have freed about this many bytes by deleting or shrinking records.
+   * A tombstone alone does not show how much space a compaction would reclaim.
    */
   default void freed(long bytes) {}
 
-  /** Starts to give back the disk space of all deleted and replaced records. */
+  /** Starts to reclaim the disk space of all deleted and overwritten records. */
   default void reclaimSpace() {}
 
-  /** May be called from any thread. */
+  /** Returns the engine's statistics. May be called from any thread. */
   default Usage usage() {
     return new Usage(0, false, 0, Traffic.NONE);
   }
 
   /**
-   * @param diskBytes size of the engine's tables
+   * The statistics of an engine.
+   *
+   * @param diskBytes the size of the engine's table files
    * @param reclaiming whether the work of {@link #reclaimSpace} is unfinished
-   * @param readSteps records and deletion markers that reads have passed since the start
+   * @param readSteps the number of records and tombstones that reads have visited since startup
    */
   record Usage(long diskBytes, boolean reclaiming, long readSteps, Traffic traffic) {}
 
   /**
-   * What writes have cost since the content was opened or installed.
+   * The write statistics since the store was opened or a checkpoint was installed.
    *
-   * @param receivedBytes of the records that were written to the store on disk
-   * @param writtenBytes of the tables that flushes and compactions have made of them. The ratio of
-   *     the two is the write amplification
-   * @param stalls writes that had to wait for a flush or a compaction
+   * @param receivedBytes the size of the records written to the on-disk store
+   * @param writtenBytes the size of the table files that flushes and compactions have produced. The
+   *     ratio to {@code receivedBytes} is the write amplification
+   * @param stalls the number of writes that had to wait for a flush or a compaction
    */
   record Traffic(long receivedBytes, long writtenBytes, long stalls) {
     static final Traffic NONE = new Traffic(0, 0, 0);
@@ -126,9 +134,10 @@ public interface KvEngine extends AutoCloseable {
   void flush();
 
   /**
-   * Makes all writes so far durable, if possible without blocking.
+   * Makes all previous writes durable, without blocking if possible.
    *
-   * @param durable called by any thread when they are durable; not called when the disk is full
+   * @param durable called on an arbitrary thread once the writes are durable, and not called if the
+   *     disk is full
    */
   default void flushAsync(Runnable durable) {
     flush();
@@ -136,30 +145,31 @@ public interface KvEngine extends AutoCloseable {
   }
 
   /**
-   * Writes the current content into an existing, empty folder. On return the files and their names
-   * are durable. There are no subfolders.
+   * Writes the current content into an existing, empty directory. On return, the files and their
+   * directory entries are durable. No subdirectories are created.
    *
    * @param directory a path on the node's disk
    */
   void checkpoint(String directory);
 
   /**
-   * Replaces the whole content by a checkpoint, durably. The checkpoint's files are kept; other
-   * files in the folder are ignored. After a crash the store has the old or the new content, and
-   * the call can be repeated.
+   * Durably replaces the whole content with a checkpoint. The checkpoint's files are kept, and
+   * other files in the directory are ignored. After a crash the store has either the old or the new
+   * content, and the call can be repeated.
    *
-   * @throws EngineException also when the checkpoint is damaged; the old content is kept
+   * @throws EngineException if the disk fails, or if the checkpoint is corrupt, in which case the
+   *     old content is kept
    */
   void install(String directory);
 
   /**
-   * Releases memory and files without a flush, so that the next start sees the same as after a
-   * crash.
+   * Releases memory and files without flushing, so that the next start sees the same state as after
+   * a crash.
    */
   @Override
   void close();
 
-  /** Operations that take effect together, in order. */
+  /** A batch of puts and deletes that take effect atomically, in order. */
   interface KvWrites {
 
     boolean isEmpty();
@@ -170,15 +180,18 @@ public interface KvEngine extends AutoCloseable {
      */
     void replay(BiConsumer<byte[], byte[]> sink);
 
-    /** The size of the records that are known to replace no other, and so make no garbage. */
+    /**
+     * Returns the size of the records that are known to overwrite nothing, and therefore create no
+     * garbage.
+     */
     default long newBytes() {
       return 0;
     }
 
     /**
-     * Whether the engine lacks this key, and a later write will probably delete it soon.
+     * Returns whether the key is new to the engine and will probably be deleted soon.
      *
-     * @param key the very array that {@link #replay} has passed
+     * @param key the same array instance that {@link #replay} passed to the sink
      */
     default boolean isShortLived(byte[] key) {
       return false;

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges two ordered sources. Entries of the upper one hide those of the lower one with the same
- * key.
+ * Merges two sorted layers of a store during a scan. An entry of the upper (newer) layer hides an
+ * entry of the lower layer with the same key.
  */
 public final class MergingIterator {
   private final Iterator<Map.Entry<byte[], byte[]>> upper;
@@ -39,7 +39,9 @@ public final class MergingIterator {
     scan(upper, lower, visitor, () -> {});
   }
 
-  /** The same, and calls {@code onMarker} for each deleted key of the upper source. */
+  /**
+   * Visits the merged entries, and calls {@code onMarker} for each tombstone in the upper layer.
+   */
   static void scan(
       Iterator<Map.Entry<byte[], byte[]>> upper,
       Consumer<KvEngine.Visitor> lower,
@@ -50,7 +52,10 @@ public final class MergingIterator {
     merge.rest();
   }
 
-  /** The entries in {@code [from, to)}; a null bound is none. */
+  /**
+   * Returns a view of the entries in {@code [from, to)}, which has no upper bound if {@code to} is
+   * null.
+   */
   public static NavigableMap<byte[], byte[]> range(
       NavigableMap<byte[], byte[]> entries, byte[] from, byte @Nullable [] to) {
     if (to == null) {

@@ -9,17 +9,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads that miss a cache. Those that are announced go to the engine together, which costs less
- * than one after the other. Not thread-safe.
+ * Serves cache misses from the storage engine. Keys that are known in advance are prefetched with
+ * one multi-get, which is cheaper than separate lookups. Not thread-safe.
  */
 final class ReadAhead {
-  /** Fewer keys gain nothing from being read together. */
+  /** The smallest number of keys for which a multi-get pays off. */
   static final int MIN_KEYS = 4;
 
   private final KvEngine engine;
   private Map<ByteBuffer, byte[]> fetched = Map.of();
 
-  /** Since keys were last announced. While the cache has everything, no keys are asked for. */
+  /**
+   * The number of cache misses since the last prefetch. While there are few, the keys to prefetch
+   * are not even computed.
+   */
   private long misses;
 
   ReadAhead(KvEngine engine) {
@@ -27,7 +30,9 @@ final class ReadAhead {
   }
 
   /**
-   * @param isMiss whether the engine has the key's newest record, and the cache has none
+   * Prefetches the keys that would miss the cache.
+   *
+   * @param isMiss tests whether a key is not cached, so that the engine has its newest record
    */
   void announce(Supplier<List<byte[]>> keys, Predicate<byte[]> isMiss) {
     List<byte[]> announced = misses < MIN_KEYS ? List.of() : keys.get();
@@ -48,7 +53,7 @@ final class ReadAhead {
     return value != null ? value : engine.get(key);
   }
 
-  /** Call before any record changes. */
+  /** Drops the prefetched values. Must be called before any record changes. */
   void discard() {
     fetched = Map.of();
   }

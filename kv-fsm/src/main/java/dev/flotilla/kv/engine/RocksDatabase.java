@@ -20,19 +20,20 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /**
- * An open RocksDB with its native objects. They are closed in reverse order of creation; any other
- * order crashes the process.
+ * An open RocksDB instance and its native objects. The objects are closed in reverse order of
+ * creation, because any other order crashes the process.
  *
- * <p>RocksDB's own write-ahead log is off, because the Raft log replaces it. There is only one
- * column family, so that a flush writes data and applied index together (H36). Several column
- * families are flushed at different times, and a crash would leave them at different positions.
+ * <p>RocksDB's write-ahead log is disabled, because the Raft log replaces it. There is only one
+ * column family, so that a flush persists the data and the applied index atomically (H36 in
+ * docs/internals/hazards.md). Separate column families are flushed at different times, and a crash
+ * would leave them at different log positions.
  */
 final class RocksDatabase implements AutoCloseable {
   private static final int BLOOM_BITS_PER_KEY = 10;
 
   /**
-   * A memtable allocates its filter and its first block at once, so both are small: a node may have
-   * hundreds of memtables.
+   * A memtable allocates its Bloom filter and first arena block up front. Both are small, because a
+   * node may have hundreds of memtables.
    */
   private static final int MEMTABLE_BLOOM_BYTES = 128 << 10;
 
@@ -41,23 +42,29 @@ final class RocksDatabase implements AutoCloseable {
   private static final int LEVELS = 7;
 
   /**
-   * By the replica's turn, the number of level-0 files that starts a compaction. The replicas of a
-   * group flush at the same points of their log, so with one number all would compact at once.
-   * These have no common divisor. They are three times the default, because a compaction rewrites
-   * the next level however little it brings.
+   * The number of level-0 files that triggers a compaction, by the replica's stagger index. The
+   * replicas of a group flush at the same log positions, so with a single trigger they would all
+   * compact simultaneously. The values are pairwise coprime. They are about three times the
+   * default, because a compaction rewrites the next level however little data it adds.
    */
   private static final List<Integer> LEVEL_0_COMPACTION = List.of(13, 11, 16, 9, 17);
 
   /** Number of level-0 files at which writes stop until a compaction ends. */
   private static final int LEVEL_0_STOP = 48;
 
-  /** Largest size of the level below level 0; about what level 0 brings in one compaction. */
+  /**
+   * The maximum size of the level below level 0, which is about the input of one level-0
+   * compaction.
+   */
   private static final long BASE_LEVEL_BYTES = 256L << 20;
 
-  /** Size of a table in the upper two levels. It doubles with each further one. */
+  /** The size of an SST file in the top two levels. The size doubles with each further level. */
   private static final long TABLE_BYTES = 16L << 20;
 
-  /** Enough for a group of more than 100 GB. Opening a table again costs several reads. */
+  /**
+   * The limit of open SST files, which suffices for a group of more than 100 GB. Reopening a file
+   * costs several reads.
+   */
   private static final int MAX_OPEN_TABLES = 4_096;
 
   private static final long BYTES_PER_SYNC = 512 << 10;
@@ -131,19 +138,20 @@ final class RocksDatabase implements AutoCloseable {
   }
 
   /**
-   * Indexes and filters are in the cache, so that its limit covers them. An index comes in
-   * partitions of one block, of which a read needs one. Filters are whole: a read asks those of all
-   * tables in level 0, and partitions made that three times as slow.
+   * Returns the SST format options. Indexes and filters are kept in the block cache, so that its
+   * limit covers them. Indexes are partitioned into single blocks, of which a read needs one.
+   * Filters are not partitioned, because a read checks the filters of all level-0 files, and
+   * partitions make that three times slower.
    */
   private BlockBasedTableConfig tables(RocksDbResources resources) {
     return new BlockBasedTableConfig()
         .setBlockCache(resources.cache())
         .setFilterPolicy(opened(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
-        // A record that does not fit begins a new block. Otherwise a large value would be read with
-        // the small records before it, such as the sessions of its slot.
+        // A record that does not fit starts a new block. Otherwise, reading the small records
+        // before a large value, such as its slot's client sessions, would also read that value.
         .setBlockSizeDeviation(99)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
-        // Stores differences, which makes an index about half as large.
+        // Delta encoding roughly halves the size of an index.
         .setIndexBlockRestartInterval(4)
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
@@ -159,7 +167,7 @@ final class RocksDatabase implements AutoCloseable {
         .setWriteBufferSize(memtableBytes)
         .setArenaBlockSize(MEMTABLE_BLOCK_BYTES)
         .setMaxWriteBufferNumber(3)
-        // Most reads are for keys that it does not have; the filter saves a search in the memtable.
+        // Most reads are for keys that are not in the memtable, and the filter saves searching it.
         .setMemtableWholeKeyFiltering(true)
         .setMemtablePrefixBloomSizeRatio(
             Math.min(0.05, (double) MEMTABLE_BLOOM_BYTES / memtableBytes))
@@ -177,7 +185,8 @@ final class RocksDatabase implements AutoCloseable {
         .setMaxFileOpeningThreads(2)
         // Syncs in small steps: syncing a whole file at once would delay the Raft log's fsync.
         .setBytesPerSync(BYTES_PER_SYNC)
-        // No slowdown before the stop: with setNoSlowdown, delayed writes would be refused.
+        // The slowdown trigger equals the stop trigger, because setNoSlowdown would reject delayed
+        // writes.
         .setLevel0SlowdownWritesTrigger(LEVEL_0_STOP)
         .setLevel0StopWritesTrigger(LEVEL_0_STOP)
         .setSoftPendingCompactionBytesLimit(MAX_PENDING_COMPACTION_BYTES)
@@ -196,8 +205,8 @@ final class RocksDatabase implements AutoCloseable {
   }
 
   /**
-   * The upper two levels are rewritten soon and hold about 500 MB at most. Compressing them would
-   * cost as much as writing them.
+   * Returns the compression of each level. The top two levels are uncompressed: they are rewritten
+   * soon and hold at most about 500 MB, and compressing them would cost as much as writing them.
    */
   private static List<CompressionType> compression() {
     List<CompressionType> levels =

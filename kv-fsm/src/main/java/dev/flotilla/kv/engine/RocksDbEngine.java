@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The production engine, based on RocksDB. One thread may write while another reads; all other
- * methods need exclusive access.
+ * The production storage engine, based on RocksDB. Installing a checkpoint creates a new generation
+ * (a database in a separate subdirectory) and switches to it atomically. One thread may write while
+ * another reads; all other methods need exclusive access.
  */
 public final class RocksDbEngine implements KvEngine {
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbEngine.class);
@@ -38,8 +39,8 @@ public final class RocksDbEngine implements KvEngine {
   private static final Pattern TABLE = Pattern.compile("[0-9]+\\.(sst|blob)");
 
   /**
-   * The other files of a database. The snapshot store's own MANIFEST has no number and is not one
-   * of them.
+   * The other files of a database. The Raft snapshot store's MANIFEST file has no number, and
+   * deliberately does not match.
    */
   private static final Pattern OTHER =
       Pattern.compile("CURRENT|IDENTITY|MANIFEST-[0-9]+|OPTIONS-[0-9]+|[0-9]+\\.log");
@@ -56,12 +57,12 @@ public final class RocksDbEngine implements KvEngine {
   private long skippedMarkers;
   private boolean closed;
 
-  /** Counts the writes that have ended. */
+  /** The number of completed writes. */
   private final AtomicLong writeCount = new AtomicLong();
 
   private boolean inSeries;
 
-  /** Of the running series, and the count of writes before it was made. */
+  /** The iterator shared by the scans of the current {@link #scanSeries} call, or null. */
   private @Nullable RocksDbSharedIterator shared;
 
   private long writesBeforeShared;
@@ -72,11 +73,12 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   /**
-   * Opens the store in a folder, or creates an empty one.
+   * Opens the store in a directory, or creates an empty store.
    *
-   * @param root the folder that is the root of the node's disk
-   * @param directory the store's folder as a path on that disk
-   * @param turn replicas of a group with different turns, from 0 to 4, compact at different times
+   * @param root the node's data directory
+   * @param directory the store's directory, relative to {@code root}
+   * @param turn a number from 0 to 4. Replicas of a group with different numbers compact at
+   *     different times
    */
   public RocksDbEngine(Path root, String directory, RocksDbResources resources, int turn) {
     this.turn = turn;
@@ -113,7 +115,7 @@ public final class RocksDbEngine implements KvEngine {
   public void getSome(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
     checkOpen();
     try {
-      // Null stands for an absent key, and also for one that was not read or is damaged.
+      // A null value means that the key is absent, was not read, or is corrupt.
       List<byte[]> values = database.db.multiGetAsList(database.multiGetOptions, keys);
       for (int i = 0; i < keys.size(); i++) {
         if (values.get(i) != null) {
@@ -143,7 +145,7 @@ public final class RocksDbEngine implements KvEngine {
 
   private void scanAlone(byte[] from, byte @Nullable [] to, Visitor visitor)
       throws RocksDBException {
-    // RocksDB counts per thread.
+    // RocksDB's performance counters are enabled per thread.
     database.db.setPerfLevel(PerfLevel.ENABLE_COUNT);
     try (PerfContext counters = database.db.getPerfContext();
         Slice bound = to == null ? null : new Slice(to);
@@ -174,7 +176,10 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
-  /** Another thread may have written since the last scan, and this one must see that. */
+  /**
+   * Returns the shared iterator, and recreates it if another thread has written since it was
+   * opened, because a scan must see those writes.
+   */
   private RocksDbSharedIterator sharedIterator() {
     long writes = writeCount.get();
     if (shared == null || writes != writesBeforeShared) {
@@ -256,8 +261,9 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   /**
-   * Whether the disk is full. RocksDB then accepts writes again by itself: every five seconds it
-   * checks for free space of the size of its memtables. It does not detect quotas.
+   * Returns whether the error means that the disk is full. RocksDB recovers from that
+   * automatically: every five seconds it checks whether the free space can hold its memtables. It
+   * does not detect file system quotas.
    */
   private static boolean isOutOfSpace(RocksDBException e) {
     Status status = e.getStatus();
@@ -278,7 +284,7 @@ public final class RocksDbEngine implements KvEngine {
   public void checkpoint(String target) {
     flush();
     try {
-      // RocksDB requires a folder that does not exist yet, but the caller's exists.
+      // RocksDB requires a directory that does not exist yet, but the caller's already exists.
       Path scratch = folders.scratch();
       database.checkpoint(scratch);
       Path into = root.resolve(target);
@@ -374,7 +380,7 @@ public final class RocksDbEngine implements KvEngine {
         : new EngineException(message, cause);
   }
 
-  /** Whether a checksum does not match or a file is missing. */
+  /** Returns whether the error is a checksum mismatch or a missing file. */
   private static boolean isDamage(RocksDBException cause) {
     Status status = cause.getStatus();
     Status.Code code = status == null ? Status.Code.Undefined : status.getCode();

@@ -21,9 +21,9 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * Caches RocksDB's native library in a fixed folder. By default RocksDB copies it to the temporary
- * folder at each start, which leaks 17 MB per killed process and fails if that folder is mounted
- * {@code noexec}.
+ * Caches RocksDB's native library in a fixed directory. By default RocksDB copies it to the
+ * temporary directory at each start, which leaks 17 MB per killed process and fails if that
+ * directory is mounted {@code noexec}.
  */
 public final class RocksDbLibrary {
   private static final String LOCK = "LOCK";
@@ -33,9 +33,10 @@ public final class RocksDbLibrary {
   private RocksDbLibrary() {}
 
   /**
-   * Loads the library, once per process, from the first usable folder; returns that folder.
+   * Loads the library, once per process, from the first usable directory, and returns that
+   * directory.
    *
-   * @throws IOException naming the problem of each folder
+   * @throws IOException if no directory is usable. The message gives the reason for each
    */
   public static synchronized Path load(List<Path> folders) throws IOException {
     if (loadedFrom != null) {
@@ -58,7 +59,10 @@ public final class RocksDbLibrary {
             + String.join("; ", problems));
   }
 
-  /** Returns the library's file in this folder, after copying it there if missing or damaged. */
+  /**
+   * Returns the library's file in the directory, after extracting it from the jar if it is missing
+   * or corrupt.
+   */
   static synchronized Path provide(Path folder) throws IOException {
     String name = Environment.getJniLibraryFileName("rocksdb");
     // RocksDB.loadLibrary expects a different file name than the one in the jar.
@@ -82,7 +86,7 @@ public final class RocksDbLibrary {
           try (InputStream content = jar.getInputStream(entry)) {
             Files.copy(content, next, StandardCopyOption.REPLACE_EXISTING);
           }
-          // A process that uses the old file keeps it.
+          // The rename does not affect a process that has loaded the old file.
           Files.move(next, library, StandardCopyOption.ATOMIC_MOVE);
         }
       }

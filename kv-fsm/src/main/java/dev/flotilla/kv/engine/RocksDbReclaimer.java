@@ -15,13 +15,14 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.TableProperties;
 
 /**
- * Gives back the disk space of one database's deleted and replaced records. RocksDB compacts only
- * when writes fill a level, so after the last delete it would keep the space forever.
+ * Reclaims the disk space of deleted and overwritten records by manually compacting a RocksDB
+ * instance. RocksDB compacts only when writes fill a level, so after the last delete it would keep
+ * the space forever.
  *
- * <p>The whole database is rewritten when about a third of it may be garbage. That limits the disk
- * to one and a half times the live data, and the work to three times what was written or deleted.
- * New records are no garbage, so a load causes no rewrite, and a backup keeps its files.
- * Thread-safe.
+ * <p>The whole database is compacted when about a third of it may be garbage. That limits disk
+ * usage to one and a half times the live data, and the work to three times what was written or
+ * deleted. New records create no garbage, so a bulk load triggers no full compaction, and
+ * incremental backups can keep reusing their files. Thread-safe.
  */
 final class RocksDbReclaimer implements AutoCloseable {
   private static final int GARBAGE_DIVISOR = 3;
@@ -35,7 +36,7 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private static final long MAX_COOLDOWN_GARBAGE_BYTES = 128 << 20;
 
-  /** RocksDB deletes the input of a compaction when it has written at most about this much. */
+  /** The approximate maximum that a compaction writes before RocksDB deletes its input files. */
   private static final long MAX_STEP_BYTES = 512L << 20;
 
   private final RocksDB db;
@@ -44,7 +45,8 @@ final class RocksDbReclaimer implements AutoCloseable {
       new CompactRangeOptions()
           .setExclusiveManualCompaction(false)
           .setAllowWriteStall(true)
-          // Otherwise a table that merely moves to the last level keeps its deletion markers.
+          // Without this option, a file that is merely moved to the last level keeps its
+          // tombstones.
           .setBottommostLevelCompaction(
               CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
           .setCanceled(false);
@@ -53,10 +55,12 @@ final class RocksDbReclaimer implements AutoCloseable {
   private final AtomicLong receivedBytes = new AtomicLong();
   private final AtomicLong stalls = new AtomicLong();
 
-  /** The writes since the last rewrite, and the part of them that may have replaced records. */
+  /** The bytes written since the last full compaction. */
   private final AtomicLong recentBytes = new AtomicLong();
 
+  /** The portion of {@code recentBytes} that may have overwritten records. */
   private final AtomicLong replacingBytes = new AtomicLong();
+
   private final AtomicLong requests = new AtomicLong();
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -71,10 +75,11 @@ final class RocksDbReclaimer implements AutoCloseable {
   RocksDbReclaimer(RocksDB db, Path folder) throws RocksDBException {
     this.db = db;
     this.folder = folder;
-    // What was freed before the start is unknown. Assume that each marker hides a large record.
+    // The space freed before startup is unknown, so assume that each tombstone hides a large
+    // record.
     long markers = 0;
     long recordBytes = 0;
-    // The counts in LiveFileMetaData are zero for all but the first few tables after an opening.
+    // Right after opening, the counts in LiveFileMetaData are zero for all but the first few files.
     for (TableProperties table : db.getPropertiesOfAllTables().values()) {
       markers += table.getNumDeletions();
       recordBytes = Math.max(recordBytes, table.getDataSize() / Math.max(1, table.getNumEntries()));
@@ -86,7 +91,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     replacingBytes.set(recentBytes.get());
   }
 
-  /** Counts a write, of which {@code newBytes} replace nothing. */
+  /** Records a write of {@code bytes}, of which {@code newBytes} overwrite nothing. */
   void received(long bytes, long newBytes) {
     receivedBytes.addAndGet(bytes);
     recentBytes.addAndGet(bytes);
@@ -101,7 +106,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     freedBytes.addAndGet(bytes);
   }
 
-  /** Asks for a compaction, however little it gives back. */
+  /** Requests a compaction, however little space it would reclaim. */
   void request() {
     requests.incrementAndGet();
   }
@@ -110,12 +115,12 @@ final class RocksDbReclaimer implements AutoCloseable {
     return answeredRequests < requests.get();
   }
 
-  /** As of the last {@link #run}. */
+  /** Returns the size of the SST files as of the last {@link #run}. */
   long diskBytes() {
     return diskBytes;
   }
 
-  /** As of the last {@link #run}. */
+  /** Returns the write statistics as of the last {@link #run}. */
   KvEngine.Traffic traffic() {
     return traffic;
   }
@@ -144,7 +149,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     long replacing = replacingBytes.get();
     List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
-    // A share and not a size, because tables may be compressed.
+    // The estimate uses a fraction rather than a byte count, because the files may be compressed.
     double share = (double) replacing / Math.max(1, recent);
     long replaced = Math.min(aboveLastLevel(tables), (long) (share * diskBytes));
     if (cooldownRunsLeft > 0) {
@@ -164,7 +169,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     }
   }
 
-  /** Only a record above the last level can hide an older one. */
+  /** Returns the size of the files above the last level. Only their records can hide older ones. */
   private static long aboveLastLevel(List<LiveFileMetaData> tables) {
     int last = tables.stream().mapToInt(LiveFileMetaData::level).max().orElse(0);
     return size(tables.stream().filter(table -> last == 0 || table.level() < last).toList());
@@ -172,13 +177,15 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private long writtenBytes() throws RocksDBException {
     String gibibytes = db.getMapProperty("rocksdb.cfstats").get("compaction.Sum.WriteGB");
-    // The C library prints the number with the decimal sign of the process's locale.
+    // The C library prints the number with the decimal separator of the process's locale.
     return gibibytes == null
         ? 0
         : (long) (Double.parseDouble(gibibytes.replaceFirst("\\D+", ".")) * (1L << 30));
   }
 
-  /** A compaction that fills the disk would stop all writes. */
+  /**
+   * Returns whether the disk has space for a compaction. Filling the disk would stop all writes.
+   */
   private boolean hasRoomFor(long liveBytes) throws IOException {
     return Files.getFileStore(folder).getUsableSpace()
         > Math.clamp(liveBytes, MIN_GARBAGE_BYTES, MAX_STEP_BYTES);

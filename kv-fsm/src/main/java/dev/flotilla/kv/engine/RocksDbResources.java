@@ -19,10 +19,12 @@ import org.rocksdb.WriteBufferManager;
 public final class RocksDbResources implements AutoCloseable {
 
   /**
-   * @param cacheBytes for blocks, indexes, filters and memtables together
-   * @param memtableBytes for the memtables of all engines; above it an engine that writes is
-   *     flushed
-   * @param memtableBytesPerEngine a memtable of this size is flushed
+   * The sizes of the shared resources.
+   *
+   * @param cacheBytes the total memory for blocks, indexes, filters and memtables
+   * @param memtableBytes the memory for the memtables of all engines. Above this limit, an engine
+   *     that writes is flushed
+   * @param memtableBytesPerEngine the size at which a single memtable is flushed
    */
   public record Options(
       long cacheBytes,
@@ -30,14 +32,19 @@ public final class RocksDbResources implements AutoCloseable {
       long memtableBytesPerEngine,
       int flushThreads,
       int compactionThreads) {
-    /** Nine nodes in one process use less than 100 MB of RocksDB memory. */
+    /**
+     * The defaults, with which nine nodes in one process use less than 100 MB of RocksDB memory.
+     */
     public static final Options DEFAULT = new Options(80L << 20, 48L << 20, 8L << 20, 1, 1);
   }
 
-  /** Blocks that are read once do not push indexes and filters out of this part of the cache. */
+  /**
+   * The cache's high-priority fraction, from which data blocks that are read once cannot evict
+   * indexes and filters.
+   */
   private static final double INDEX_SHARE = 0.7;
 
-  /** A shard must hold many filters, each of up to a megabyte. */
+  /** The minimum size of a cache shard, which must hold many filters of up to a megabyte each. */
   private static final long MIN_SHARD_BYTES = 8 << 20;
 
   private static final int MAX_SHARDS = 64;
@@ -64,8 +71,8 @@ public final class RocksDbResources implements AutoCloseable {
     env = Env.getDefault();
     env.setBackgroundThreads(options.flushThreads(), Priority.HIGH);
     env.setBackgroundThreads(options.compactionThreads(), Priority.LOW);
-    // Compactions keep the usual priority. With a lower one they would starve on a busy machine,
-    // until RocksDB stops the writes of all replicas at once.
+    // Compaction threads keep the normal CPU priority. With a lower one they would starve on a busy
+    // machine, until RocksDB stalls the writes of all replicas simultaneously.
     cache = new LRUCache(options.cacheBytes(), shardBits(options), false, INDEX_SHARE);
     writeBufferManager = new WriteBufferManager(options.memtableBytes(), cache);
   }
@@ -76,21 +83,22 @@ public final class RocksDbResources implements AutoCloseable {
   }
 
   /**
-   * Gives back the disk space of deleted records, in each engine that has enough of them. Blocks.
-   * Call it every few seconds.
+   * Compacts each engine that has enough deleted records, and blocks until done. Should be called
+   * every few seconds.
    */
   public void reclaimSpace() {
     runEach(List.copyOf(reclaimers));
   }
 
   /**
-   * Does the work that {@link KvEngine#reclaimSpace} has asked for. Blocks; cheap if there is none.
+   * Runs the compactions requested by {@link KvEngine#reclaimSpace}, and blocks until done. The
+   * call is cheap if there are none.
    */
   public void reclaimRequestedSpace() {
     runEach(reclaimers.stream().filter(RocksDbReclaimer::isRequested).toList());
   }
 
-  /** An engine that fails does not keep the others from their turn. */
+  /** Runs all given reclaimers even if some fail, and then throws the first failure. */
   private static void runEach(List<RocksDbReclaimer> due) {
     List<RuntimeException> failures = new ArrayList<>();
     for (RocksDbReclaimer reclaimer : due) {
@@ -110,8 +118,8 @@ public final class RocksDbResources implements AutoCloseable {
   }
 
   /**
-   * Whether one more engine may pin the filters and indexes of its level 0 in the cache. That makes
-   * reads faster, but those of hundreds of engines would exceed the cache's limit.
+   * Returns whether another engine may pin its level-0 filters and indexes in the cache. Pinning
+   * speeds up reads, but with hundreds of engines it would exceed the cache's limit.
    */
   boolean hasRoomToPin() {
     return reclaimers.size() < options.cacheBytes() / CACHE_BYTES_PER_PINNING_ENGINE;

@@ -9,22 +9,29 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Status;
 
 /**
- * One iterator for a series of scans. A new one would search the index of every table again, which
- * costs more than reading a short range. It sees the database as it was when it was made.
+ * A RocksDB iterator that is reused for a series of scans. A new iterator would search the index of
+ * every SST file again, which costs more than reading a short range. The iterator sees the database
+ * as of its creation.
  *
- * <p>It has no upper bound, so it gives up where it would pass many deleted records.
+ * <p>Because the iterator has no upper bound, it stops early rather than skip many tombstones.
  */
 final class RocksDbSharedIterator implements AutoCloseable {
-  /** Passing this many costs about as much as a new iterator. */
+  /**
+   * The maximum number of entries to skip. Skipping this many costs about as much as a new
+   * iterator.
+   */
   static final int MAX_SKIPPED = 512;
 
   private final ReadOptions options = new ReadOptions().setMaxSkippableInternalKeys(MAX_SKIPPED);
   private final RocksIterator iterator;
 
-  /** The end of the last scan, if the iterator stands at the first key from there on. */
+  /**
+   * The upper bound of the previous scan if the iterator is at the first key at or after it, and
+   * null otherwise.
+   */
   private byte @Nullable [] reached;
 
-  /** Where the iterator stands; null = after the last key, or it has given up. */
+  /** The iterator's current key, or null if the iterator is exhausted or has hit the skip limit. */
   private byte @Nullable [] key;
 
   RocksDbSharedIterator(RocksDB db) {
@@ -32,9 +39,10 @@ final class RocksDbSharedIterator implements AutoCloseable {
   }
 
   /**
-   * As {@link KvEngine#scan}.
+   * Scans a range like {@link KvEngine#scan}.
    *
-   * @return the key from which another iterator must go on; null = the scan is over
+   * @return the key from which the caller must continue with another iterator, or null if the scan
+   *     is complete
    */
   byte @Nullable [] scan(byte[] from, byte[] to, KvEngine.Visitor visitor) throws RocksDBException {
     if (!standsAt(from)) {

@@ -9,10 +9,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds new records that will probably be deleted within milliseconds, such as the locks of a
- * two-phase commit. No layer below has their keys, so a delete simply removes them here, and
- * neither the record nor a tombstone is ever written. The owner must {@link #drain} them into the
- * layers below before it scans or persists those.
+ * The top layer of the write-back cache, which holds new records that will probably be deleted
+ * within milliseconds, such as the locks of a two-phase commit. No lower layer has their keys, so a
+ * delete simply removes them here, and neither the record nor a tombstone is ever written. The
+ * owner must {@link #drain} the records into the lower layers before it scans or persists those
+ * layers.
  */
 final class ShortLivedRecords {
   /** Approximate overhead of an entry, here or in the layer that it is drained into. */
@@ -29,7 +30,10 @@ final class ShortLivedRecords {
     this.maxBytes = maxBytes;
   }
 
-  /** Adds a record whose key is absent in all layers. Returns false if there is no room. */
+  /**
+   * Adds a record whose key is absent in all layers. Returns false if the size limit would be
+   * exceeded.
+   */
   boolean offer(byte[] key, byte[] value) {
     if (bytes + sizeOf(key, value) > maxBytes) {
       return false;
@@ -44,7 +48,7 @@ final class ShortLivedRecords {
     return records.isEmpty() ? null : records.get(new Key(key));
   }
 
-  /** Returns whether the key was here. */
+  /** Removes a record, and returns whether it was present. */
   boolean remove(byte[] key) {
     byte[] value = records.isEmpty() ? null : records.remove(new Key(key));
     if (value != null) {

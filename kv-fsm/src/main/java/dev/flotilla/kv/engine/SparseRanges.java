@@ -12,18 +12,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers key ranges in which a scan has passed many deletion markers, each with the few keys
- * that exist in it. Later scans look those keys up and jump over the range. So the head of a queue,
- * or the prefix of a busy lock, costs the same however many keys were deleted there, even before a
- * compaction removes the markers.
+ * Caches the key ranges in which a scan has skipped many tombstones, each with the few live keys
+ * that it contains. Later scans look those keys up and jump over the range. Reading the head of a
+ * queue or the prefix of a contended lock therefore costs the same however many keys were deleted
+ * there, even before a compaction removes the tombstones.
  *
- * <p>Every existing key of a remembered range is in its set. Forgetting a range is always safe.
+ * <p>Invariant: every live key within a cached range is in that range's key set. Dropping a range
+ * is always safe.
  */
 final class SparseRanges {
-  /** A part of a scan is remembered if it has passed this many markers. */
+  /** A chunk of a scan is cached if it has skipped at least this many tombstones. */
   private static final int MIN_MARKERS = 32;
 
-  /** A part of a scan ends after this many keys. */
+  /** Scans are divided into chunks of at most this many live keys. */
   private static final int PART_KEYS = 64;
 
   private static final int MAX_KEYS = 2 * PART_KEYS;
@@ -52,7 +53,7 @@ final class SparseRanges {
 
   private final Source source;
 
-  /** By their first key. They do not overlap. */
+  /** The cached ranges, which do not overlap, by start key. */
   private final NavigableMap<byte[], Range> ranges = new TreeMap<>(Arrays::compareUnsigned);
 
   private long bytes;
@@ -61,7 +62,7 @@ final class SparseRanges {
     this.source = source;
   }
 
-  /** Must be called for every key that is written or deleted. */
+  /** Updates the range that contains the key. Must be called for every put and delete. */
   void written(byte[] key, byte[] value) {
     Map.Entry<byte[], Range> found = containing(key);
     if (found == null) {
@@ -95,7 +96,9 @@ final class SparseRanges {
     bytes = 0;
   }
 
-  /** As {@link KvEngine#scan}, but the visitor must not scan. */
+  /**
+   * Scans a range like {@link KvEngine#scan}, except that the visitor must not start another scan.
+   */
   void scan(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] at = from;
     while (at != null && isBefore(at, to)) {
@@ -104,10 +107,14 @@ final class SparseRanges {
     }
   }
 
-  /** Returns where the scan continues; null = it is over. */
+  /**
+   * Visits a cached range by point lookups. Returns the key at which the scan continues, or null if
+   * the scan is finished.
+   */
   private byte @Nullable [] lookUp(
       Range range, byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
-    // A read may make the source report earlier keys as written, which changes the range.
+    // The range is copied, because a read may make the source report earlier writes, which changes
+    // the range.
     byte[] end = range.end;
     for (byte[] key : List.copyOf(range.keys.tailSet(from, true))) {
       if (!isBefore(key, to) || !visitor.visit(key, Objects.requireNonNull(source.get(key)))) {
@@ -117,7 +124,10 @@ final class SparseRanges {
     return end;
   }
 
-  /** Scans up to the next remembered range. Returns where the scan continues; null = it is over. */
+  /**
+   * Scans the source up to the next cached range. Returns the key at which the scan continues, or
+   * null if the scan is finished.
+   */
   private byte @Nullable [] walk(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] next = ranges.higherKey(from);
     byte[] end = next != null && isBefore(next, to) ? next : to;
@@ -163,7 +173,10 @@ final class SparseRanges {
     }
   }
 
-  /** Extends the range that ends at {@code start}, if it has room for the keys. */
+  /**
+   * Caches a range, by extending the range that ends at {@code start} if that has capacity for the
+   * keys.
+   */
   private void remember(byte[] start, byte[] end, List<byte[]> keys) {
     Map.Entry<byte[], Range> before = ranges.lowerEntry(start);
     Range range;

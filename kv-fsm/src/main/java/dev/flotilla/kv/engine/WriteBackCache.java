@@ -14,28 +14,30 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write-back cache: unwritten and recently used records in a circular buffer. It consists of a
- * few arrays without references, so that the garbage collector has nothing to trace and replaced
- * records leave no garbage.
+ * A write-back cache that keeps dirty and recently used records in a circular buffer. The cache
+ * consists of a few primitive arrays, so the garbage collector has nothing to trace and replaced
+ * records leave no garbage. Writes go to the active segment, while the frozen segment is written
+ * back to the storage engine.
  *
  * <pre>
  *   head - capacity       head - capacity/2       frozenFrom           activeFrom          head
  *   ────────┬──────────────────────┬───────────────────┬───────────────────┬────────────────┬─────
- *   over-   │ written, move to the │ written, stay     │ frozen: unwritten,│ active: un-    │ next
- *   written │ head when they are   │ where they are    │ never changed     │ written,       │
- *           │ used                 │                   │                   │ changed in place
+ *   over-   │ clean, copied to the │ clean, left       │ frozen: dirty,    │ active: dirty, │ next
+ *   written │ head when read       │ in place          │ immutable         │ updated in     │
+ *           │                      │                   │                   │ place          │
  * </pre>
  *
  * Positions count bytes from the beginning and never wrap; the offset in the buffer is the position
  * modulo the capacity. A record is evicted by being overwritten, when its position is below {@code
  * head - capacity}. Reading a record in the older half copies it to the head. The active and the
- * frozen segment together are smaller than the buffer, so unwritten records are never overwritten.
+ * frozen segment together are smaller than the buffer, so dirty records are never overwritten.
  *
- * <p>The index is a table of positions in buckets of eight, each with some bits of its key's hash,
- * which avoids most comparisons with other keys. A full bucket drops its oldest entry; if that
- * record is unwritten, a separate map keeps its position.
+ * <p>The index is an eight-way set-associative table of positions. Each entry is tagged with some
+ * bits of its key's hash, which avoids most comparisons with other keys. A full bucket drops its
+ * oldest entry; if that record is dirty, a separate map keeps its position.
  *
- * <p>For scans, the records of both segments are linked by the first two bytes of their keys.
+ * <p>To support scans, the records of both segments are linked into chains by the first two bytes
+ * of their keys.
  *
  * <p>Not thread-safe, except that another thread may read the frozen segment.
  */
@@ -71,7 +73,7 @@ final class WriteBackCache {
   /** Position and tag per index cell. Positions that are no longer in the buffer count as empty. */
   private final long[] index;
 
-  /** Positions of unwritten records that were dropped from a full bucket. Nearly always empty. */
+  /** The positions of dirty records that were dropped from a full bucket. Nearly always empty. */
   private final Map<byte[], Long> overflow = new TreeMap<>(Arrays::compareUnsigned);
 
   /**
@@ -85,11 +87,14 @@ final class WriteBackCache {
   private long activeFrom;
   private long head;
 
-  /** Number of unwritten records in the active segment. */
+  /** The number of dirty records in the active segment. */
   private int unwritten;
 
   /**
-   * @param capacityBytes of the buffer; index and chains take up to a quarter of that in addition
+   * Creates an empty cache.
+   *
+   * @param capacityBytes the size of the buffer. The index and the chains take up to a quarter of
+   *     that in addition
    */
   WriteBackCache(int capacityBytes) {
     if (capacityBytes < MIN_CAPACITY || capacityBytes > MAX_CAPACITY) {
@@ -107,7 +112,10 @@ final class WriteBackCache {
     activeFrom = frozenFrom = head;
   }
 
-  /** The cached value, {@link KvEngine#ABSENT}, or null when the key is not cached. */
+  /**
+   * Returns the cached value, {@link KvEngine#ABSENT} if the key is known to be absent, or null if
+   * the key is not cached.
+   */
   byte @Nullable [] get(byte[] key) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
@@ -128,7 +136,7 @@ final class WriteBackCache {
   /**
    * Caches a record that was read from the engine.
    *
-   * @return false when the segment is full and has unwritten records
+   * @return false if the active segment is full and dirty records must be written back first
    */
   boolean keep(byte[] key, byte[] value) {
     return keep(key, XXH3.hashBytesToLong(key), value);
@@ -161,17 +169,19 @@ final class WriteBackCache {
         && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
   }
 
-  /** Whether an empty segment has room for this many bytes. */
+  /** Returns whether this many bytes would fit into an empty segment. */
   boolean couldHold(long bytes) {
     return bytes <= segmentBytes;
   }
 
-  /** Upper limit of the space that this many records take, even if each is put several times. */
+  /**
+   * Returns an upper bound of the space that the records need, even if each is put several times.
+   */
   static long maxBytes(int records, long keyAndValueBytes) {
     return keyAndValueBytes * 3 / 2 + (long) records * (CacheRecord.HEAD_BYTES + 16);
   }
 
-  /** Stores a new value as unwritten. The segment must have room. */
+  /** Stores a value as a dirty record. The active segment must have enough capacity. */
   void put(byte[] key, byte[] value) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
@@ -186,7 +196,7 @@ final class WriteBackCache {
         return;
       }
       if (CacheRecord.capacity(buffer, offset) >= CacheRecord.ALIGNMENT) {
-        // Spare room, since the value is growing. A key that was absent needs none.
+        // Reserve spare capacity, since the value is growing. A key that was absent needs none.
         capacity += capacity / 2;
       }
     }
@@ -194,7 +204,7 @@ final class WriteBackCache {
     unwritten++;
   }
 
-  /** Removes a key, whose record must not be unwritten. */
+  /** Removes a key, whose record must not be dirty. */
   void forget(byte[] key) {
     int cell = find(key, XXH3.hashBytesToLong(key));
     if (cell >= 0) {
@@ -204,7 +214,7 @@ final class WriteBackCache {
     }
   }
 
-  /** Whether a frozen segment waits for {@link #release}. */
+  /** Returns whether there is a frozen segment that has not been released yet. */
   boolean isFrozen() {
     return frozenFrom < activeFrom;
   }
@@ -214,8 +224,8 @@ final class WriteBackCache {
   }
 
   /**
-   * Freezes the active segment and returns its unwritten records. They do not change until {@link
-   * #release}, which must precede the next freeze.
+   * Freezes the active segment and returns its dirty records. The records do not change until
+   * {@link #release} is called, which must happen before the next freeze.
    */
   DirtySegment freeze() {
     if (isFrozen()) {
@@ -230,7 +240,7 @@ final class WriteBackCache {
     return segment;
   }
 
-  /** Call when the frozen segment is written, or if there is none. */
+  /** Releases the frozen segment, if there is one. The segment must have been written back. */
   void release() {
     frozenFrom = activeFrom;
     frozenPrefixes.clear();
@@ -250,9 +260,9 @@ final class WriteBackCache {
   }
 
   /**
-   * Iterates over all unwritten records, and some written ones, in {@code [from, to)} in the order
-   * of the keys. Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change
-   * meanwhile.
+   * Iterates over all dirty records, and some clean ones, in {@code [from, to)} in key order.
+   * Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change during the
+   * iteration.
    */
   Iterator<Map.Entry<byte[], byte[]>> unwritten(byte[] from, byte @Nullable [] to) {
     return new InOrder(from, to);

@@ -16,27 +16,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write-back cache in front of another engine. Another thread writes the collected records in
- * large sorted batches, each key once, so repeated writes of a key cost the engine one write.
- * Recently used records stay in memory, because a command reads the record it is about to replace.
+ * A write-back cache in front of another storage engine. A background thread writes the dirty
+ * records in large sorted batches, each key once, so repeated writes of a key cost the engine one
+ * write. Recently used records stay in memory, because a command reads the record that it is about
+ * to replace.
  *
- * <p>Each batch ends with a complete {@link #write}, so the engine is always in the state after
- * some write (H36). Nothing is durable before {@link #flush}.
+ * <p>A batch never splits a {@link #write}, so the engine is always in the state after some
+ * complete write (H36 in docs/internals/hazards.md). Nothing is durable before {@link #flush}.
  *
- * <p>About half of the memory holds unwritten records, in two segments. When one is full and the
- * other is still being written, the next write waits.
+ * <p>About half of the memory holds dirty records, in two segments. When the active segment is full
+ * and the frozen one is still being written, the next write waits.
  *
- * <p>Frequently scanned keys are kept in a tree, all others in a {@link WriteBackCache}. Records
- * that come and go between two batches stay in {@link ShortLivedRecords}.
+ * <p>Frequently scanned keys are kept in a tree, and all others in a {@link WriteBackCache}.
+ * Records that are created and deleted between two batches stay in {@link ShortLivedRecords}.
  */
 public final class WriteBackEngine implements KvEngine {
   /** Approximate overhead of an entry in the tree. */
   private static final int TREE_ENTRY_BYTES = 100;
 
-  /** Deletes of this many bytes go to the engine at once: an idle group would keep them forever. */
+  /**
+   * Deletes that free this many bytes are written back immediately, because an idle group would
+   * otherwise buffer them forever.
+   */
   private static final int FREED_BYTES_PER_WRITE = 1 << 20;
 
-  /** Short-lived records may be drained into a full segment, so they must fit the cache's slack. */
+  /**
+   * The total memory divided by the limit for short-lived records. These may be drained into a full
+   * segment, so they must fit into the cache's spare capacity.
+   */
   private static final int SHORT_LIVED_DIVISOR = 16;
 
   private final KvEngine engine;
@@ -46,7 +53,7 @@ public final class WriteBackEngine implements KvEngine {
   private final ReadAhead readAhead;
   private final ShortLivedRecords shortLived;
 
-  /** Unwritten records that are scanned frequently; deleted keys have the value ABSENT. */
+  /** The dirty records that are scanned frequently. Deleted keys have the value {@code ABSENT}. */
   private NavigableMap<byte[], byte[]> tree = newTree();
 
   /** Records of the tree that are being written to the engine. Immutable. */
@@ -56,13 +63,13 @@ public final class WriteBackEngine implements KvEngine {
 
   private final SparseRanges sparse = new SparseRanges(new Layers());
 
-  /** What the unwritten records free in the engine. */
+  /** The bytes that the dirty records will free in the engine. */
   private long freedBytes;
 
-  /** See {@link KvWrites#newBytes}; of the unwritten records. */
+  /** The size of the dirty records that overwrite nothing; see {@link KvWrites#newBytes}. */
   private long newBytes;
 
-  /** Deletion markers that scans have passed in memory. */
+  /** The number of in-memory tombstones that scans have skipped. */
   private long skippedMarkers;
 
   private final LongAdder readSteps = new LongAdder();
@@ -76,12 +83,14 @@ public final class WriteBackEngine implements KvEngine {
   private boolean closed;
 
   /**
-   * @param engine closed with this one; must allow reads by one thread while another writes, unless
-   *     {@code executor} runs tasks on the calling thread
-   * @param executor runs the writes to the engine; if it drops or delays a task, the first caller
-   *     that needs the result runs it
-   * @param bytes approximate memory in total; at least 8 KiB
-   * @param scannedPrefix keys whose first two bytes are at least this number are scanned frequently
+   * Creates a cache in front of an engine.
+   *
+   * @param engine the underlying engine, which is closed with this one. It must allow one thread to
+   *     read while another writes, unless {@code executor} runs tasks on the calling thread
+   * @param executor runs the writes to the engine. If it drops or delays a task, the first caller
+   *     that needs the result runs the task
+   * @param bytes the approximate total memory, at least 8 KiB
+   * @param scannedPrefix the lowest two-byte prefix of the keys that are scanned frequently
    */
   public WriteBackEngine(KvEngine engine, Executor executor, int bytes, int scannedPrefix) {
     this.engine = engine;
@@ -120,7 +129,7 @@ public final class WriteBackEngine implements KvEngine {
     if (!cache.keep(key, value)) {
       releaseIfWritten();
       if (backgroundWrite == null) {
-        // A few unwritten records must not prevent reads from being cached.
+        // A few dirty records must not prevent reads from being cached.
         startBackgroundWrite();
       }
     }
@@ -304,8 +313,8 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   /**
-   * Freezes the collected records and has another thread write them. No other write may be in
-   * progress.
+   * Freezes the dirty records and starts writing them in the background. No other background write
+   * may be in progress.
    */
   private void startBackgroundWrite() {
     shortLived.drain(this::buffer);
@@ -371,7 +380,7 @@ public final class WriteBackEngine implements KvEngine {
     }
   }
 
-  /** The trees, the cache and the engine as one store. */
+  /** A merged view of the trees, the cache and the underlying engine. */
   private final class Layers implements SparseRanges.Source {
     @Override
     public byte @Nullable [] get(byte[] key) {

@@ -20,7 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** One Resolve of a large transaction. It applies or drops as many intents as a log entry may. */
+/**
+ * Executes one Resolve step of a large transaction (one that does not fit into a single log entry).
+ * The step applies or drops as many write intents as the budget of one log entry allows. An intent
+ * is a stored lock on a key together with its pending write, and a header record describes the
+ * transaction's intents in one slot. An intent may own staged parts, which are the new B+tree pages
+ * of a collection.
+ */
 public final class IntentResolution {
   private final TxnGroup group;
   private final RecordStore records;
@@ -37,9 +43,9 @@ public final class IntentResolution {
   }
 
   /**
-   * Returns how many of the listed slots, from the first on, have nothing left of the attempt.
+   * Runs the step, and returns how many leading slots of its list are fully resolved.
    *
-   * @param resolve valid, and of served slots
+   * @param resolve a valid step, all of whose slots this group serves
    */
   public static int run(TxnGroup group, RecordStore records, Resolve resolve) {
     IntentResolution step = new IntentResolution(group, records, resolve);
@@ -60,7 +66,8 @@ public final class IntentResolution {
     if (header == null || isSpent()) {
       return header == null;
     }
-    // A late copy of a step has created a header with another number.
+    // Only a header with the listed lock number commits. A delayed duplicate of a step creates a
+    // header with a different number.
     header = header.decided(listed.getNumber() == header.number());
     for (SlotRecord intent : nextIntents(slot, header)) {
       if (isSpent()
@@ -91,7 +98,10 @@ public final class IntentResolution {
     return found;
   }
 
-  /** Returns false if the intent stays, because staged pages remain to be moved. */
+  /**
+   * Applies or drops one intent. Returns false if the intent remains, because some of its staged
+   * pages have not been copied yet.
+   */
   private boolean resolveIntent(int slot, SlotRecord stored, boolean commits) {
     IntentRecord intent = IntentRecord.parse(Objects.requireNonNull(stored.value()));
     byte[] recordKey = KeyCodec.data(slot, KeyCodec.keyOfIntent(stored.key()));
@@ -110,7 +120,8 @@ public final class IntentResolution {
       }
     }
     if (entry.write() instanceof PendingWrite.Expiry) {
-      bytesLeft -= Objects.requireNonNull(records.data(recordKey)).valueBytes(); // it is rewritten
+      // Changing the expiry rewrites the whole record.
+      bytesLeft -= Objects.requireNonNull(records.data(recordKey)).valueBytes();
     }
     recordsLeft--;
     bytesLeft -= stored.bytes();

@@ -36,7 +36,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The steps of a large transaction before its Commit: Begin, Renew, Lock, Stage and Prepare. */
+/**
+ * Executes the steps that precede the commit of a large transaction (one that does not fit into a
+ * single log entry), using two-phase locking with wait-die. Begin and Renew maintain the lease of
+ * the primary lock, in the primary slot ("anchor" on the wire). Lock stores an intent (a durable
+ * lock on one key), Stage stores a collection's new pages as parts (sub-records of the key), and
+ * Prepare adds the pending write to the intent. A header record describes the intents of one
+ * transaction attempt in one slot.
+ */
 public final class IntentSteps {
   private static final int MAX_LEASE_MILLIS = 60_000;
   private static final CommandResult OK =
@@ -155,7 +162,10 @@ public final class IntentSteps {
     return result.build();
   }
 
-  /** A holder that is decided waits for nothing, so anybody may wait for it. */
+  /**
+   * Returns whether the lock holder is older, so that the requester must abort under wait-die. A
+   * holder whose outcome is decided waits for no locks, so any transaction may wait for it.
+   */
   private boolean isOlder(KeyLock holder, LargeStep step) {
     IntentHeader header =
         Objects.requireNonNull(intents.header(holder.lock().getSlot(), holder.attempt()));
@@ -165,7 +175,10 @@ public final class IntentSteps {
             : holder.attempt().getRandom() < step.getAttempt().getRandom());
   }
 
-  /** Removes a key that has expired, because its lock would otherwise bring it back. */
+  /**
+   * Returns the key's live record, or null. An expired record is deleted first, because a lock
+   * suspends expiry and would otherwise make the key reappear.
+   */
   private @Nullable DataRecord unlessExpired(int slot, ByteString key) {
     byte[] recordKey = KeyCodec.data(slot, key);
     KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
@@ -216,8 +229,8 @@ public final class IntentSteps {
     draft
         .locks()
         .forEach((slot, writes) -> {
-          // The header's number would not do as the revision: a key that was locked later may be
-          // newer.
+          // The write needs a new revision. The header's lock number may be too low, because a key
+          // that was locked later may have a higher revision.
           group.raiseRevision(slot);
           int databases = 0;
           for (LockRecord.Entry write : writes) {

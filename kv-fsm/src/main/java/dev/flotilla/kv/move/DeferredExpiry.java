@@ -10,26 +10,28 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Entries of the expiry index that came due while a move held their slot. Sweeping them would
- * change records under the move's digest, and leaving them would block the entries behind them. So
- * they wait here, and return to the index when the move has ended.
+ * Stores the expiry index entries that became due while their slot was in a move (slot migration).
+ * Expiring the records would invalidate the digest that verifies the copy, and leaving the entries
+ * in the index would block the entries behind them. The entries are therefore set aside, and
+ * reinserted after the move.
  *
- * <p>Nothing updates a waiting entry. It is dropped on its return if its record has changed.
+ * <p>A deferred entry is never updated. It is dropped instead of reinserted if its record's expiry
+ * has changed.
  */
 public final class DeferredExpiry {
-  /** Entries that return per log entry. */
+  /** The maximum number of entries reinserted per log entry. */
   private static final int STEP = 256;
 
   private final MovableState state;
 
-  /** The slots that have entries. */
+  /** The slots that have deferred entries. */
   private final BitSet slots = new BitSet();
 
   DeferredExpiry(MovableState state) {
     this.state = state;
   }
 
-  /** Call after loading the state. */
+  /** Finds the slots that have deferred entries. Must be called after loading the state. */
   void load() {
     slots.clear();
     if (!state.transfers().any()) {
@@ -52,17 +54,20 @@ public final class DeferredExpiry {
     slots.set(KeyCodec.slotOf(due.recordKey()));
   }
 
-  /** Whether the slot may have an expired record that the expiry index does not name. */
+  /** Returns whether the slot may have an expired record that is missing from the expiry index. */
   public boolean has(int slot) {
     return slots.get(slot);
   }
 
-  /** Whether {@link #resume} has work. */
+  /** Returns whether {@link #resume} has entries to reinsert. */
   public boolean canResume() {
     return nextFreeSlot() >= 0;
   }
 
-  /** Returns some entries of slots that no move holds to the index. */
+  /**
+   * Reinserts a limited number of entries, of slots that are no longer moving, into the expiry
+   * index.
+   */
   public void resume(ExpiryIndex expiry) {
     int left = STEP;
     for (int slot = nextFreeSlot(); slot >= 0 && left > 0; slot = nextFreeSlot()) {
@@ -89,7 +94,7 @@ public final class DeferredExpiry {
     return slot;
   }
 
-  /** The first entries of the slots {@code [from, to)}. */
+  /** Returns up to {@code limit} deferred entries of the slots {@code [from, to)}. */
   public List<ExpiryIndex.Due> read(int from, int to, int limit) {
     List<ExpiryIndex.Due> entries = new ArrayList<>();
     state.scanArea(

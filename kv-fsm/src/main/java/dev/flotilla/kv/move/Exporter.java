@@ -15,20 +15,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Turns slots that are being written into pages. It scans them once, and sends again every record
- * that changes behind its cursor. Revisions could not find these changes: sessions have none, and
- * the expiry sweep uses none.
+ * Produces the pages of records that a move (slot migration) copies to the target group while
+ * writes continue. The exporter scans the slots once, and resends every record that changes behind
+ * its cursor. Revisions cannot identify these changes, because client sessions have no revision and
+ * expiry does not assign one.
  *
- * <p>It lives in the memory of the replica that was asked, and affects no result.
+ * <p>The exporter exists only in the memory of the replica that serves the export, and affects no
+ * command's result.
  */
 final class Exporter {
-  /** Limit of the memory for changed keys. Above half of it, pages take changes first. */
+  /**
+   * The memory limit for tracking changed keys. Above half of the limit, resending changes takes
+   * priority over the scan.
+   */
   static final long MAX_TRACKED_BYTES = 32 << 20;
 
-  /** Approximate memory of a changed key, without its bytes. */
+  /** The approximate memory overhead of tracking one changed key. */
   private static final int ENTRY_BYTES = 128;
 
-  /** Limits the records of a page, since each costs the target time however small it is. */
+  /**
+   * The minimum size charged per record. This limits the records in a page, since even a small
+   * record costs the target time.
+   */
   private static final int MIN_RECORD_BYTES = 128;
 
   private final long moveId;
@@ -46,7 +54,7 @@ final class Exporter {
 
   private boolean scanned;
 
-  /** Of the current records behind the cursor. */
+  /** The digest of the current records behind the cursor. */
   private long digest;
 
   private Page last = Page.getDefaultInstance();
@@ -60,7 +68,7 @@ final class Exporter {
     return moveId;
   }
 
-  /** Notes that a record of any slot has been replaced. */
+  /** Tracks a changed record if it is in an exported slot and has already been scanned. */
   void replaced(SlotRecord record, long digestChange) {
     byte[] key = record.key();
     if (overrun
@@ -78,12 +86,15 @@ final class Exporter {
     }
   }
 
-  /** Whether it has given up, because too many keys changed. */
+  /** Returns whether the export has been abandoned because too many keys changed. */
   boolean isOverrun() {
     return overrun;
   }
 
-  /** The page that {@link #advance} made last; its number is 0 before the first. */
+  /**
+   * Returns the page that {@link #advance} produced last, or a page with number 0 before the first
+   * call.
+   */
   Page page() {
     return last;
   }
@@ -134,7 +145,7 @@ final class Exporter {
     return backlogBytes;
   }
 
-  /** Whether the pages so far add up to the slots' current records. */
+  /** Returns whether the pages produced so far contain the complete current state of the slots. */
   boolean isCaughtUp() {
     return scanned && changed.isEmpty();
   }

@@ -9,9 +9,12 @@ import dev.flotilla.proto.mvcc.v1.MovedIn;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/** A state whose slots can move. It keeps the moves, and a subclass keeps who owns the slots. */
+/**
+ * A replicated state whose slots can be migrated to another group by a <i>move</i>. This class
+ * tracks the progress of moves, and the subclass tracks slot ownership.
+ */
 public abstract class MovableState extends ReplicatedState {
-  @SuppressWarnings("this-escape") // it only keeps the reference
+  @SuppressWarnings("this-escape") // The constructor only stores the reference.
   private final DeferredExpiry deferred = new DeferredExpiry(this);
 
   private Transfers transfers = Transfers.NONE;
@@ -21,31 +24,34 @@ public abstract class MovableState extends ReplicatedState {
     super(engine);
   }
 
-  /** Of the slot table; 0 before the first assignment. */
+  /** Returns the version of the slot assignment, or 0 before the first assignment. */
   protected abstract long epoch();
 
-  /** A frozen slot is owned until it is released. */
+  /**
+   * Returns whether the group owns the slot. A move's source owns a slot until {@link #release},
+   * even after it has stopped serving the slot.
+   */
   protected abstract boolean owns(int slot);
 
-  /** One bit per slot, as in {@link BitSet#toByteArray}. */
+  /** Returns the owned slots with one bit per slot, in the format of {@link BitSet#toByteArray}. */
   protected abstract byte[] ownedBitmap();
 
-  /** Begins to own the slots of an incoming move, and tells watchers. */
+  /** Takes ownership of the slots of an incoming move, and notifies watchers. */
   protected abstract void acquire(BitSet slots, MovedIn arrival);
 
-  /** Stops owning the slots of an outgoing move. */
+  /** Gives up ownership of the slots of an outgoing move. */
   protected abstract void release(BitSet slots, long moveEpoch);
 
-  /** The log index of the entry that is being applied. */
+  /** Returns the index of the log entry that is being applied. */
   protected abstract long entryIndex();
 
-  /** How many requests of clients this replica has seen. */
+  /** Returns the number of client requests that this replica has seen. */
   protected abstract long requests();
 
   /** Called when a move has replaced a record that {@linkplain RecordKind#isCached is cached}. */
   protected abstract void forgetCached(int slot);
 
-  /** Called when a move pauses slots, or ends their pause. */
+  /** Called when a move blocks or unblocks client access to slots for the handover. */
   protected abstract void servedSlotsChanged();
 
   @Override
@@ -53,7 +59,7 @@ public abstract class MovableState extends ReplicatedState {
     super.load();
     byte[] moves = get(KeyCodec.TRANSFERS);
     transfers = moves == null ? Transfers.NONE : Transfers.decode(moves);
-    exporter = null; // it has not seen how the records changed
+    exporter = null; // An existing exporter would have missed the changes in the loaded state.
     deferred.load();
   }
 
@@ -77,6 +83,7 @@ public abstract class MovableState extends ReplicatedState {
     staged().put(KeyCodec.TRANSFERS, changed.encode());
   }
 
+  /** Returns the expiries that are postponed until their slot's move ends. */
   public final DeferredExpiry deferred() {
     return deferred;
   }

@@ -7,7 +7,10 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the commands and the queries of a move have in common. */
+/**
+ * Builds the responses, and parses the slot lists, of the commands and queries of a move (slot
+ * migration).
+ */
 final class MoveAnswers {
   private MoveAnswers() {}
 
@@ -35,7 +38,7 @@ final class MoveAnswers {
     return refused("a slot is out of range");
   }
 
-  /** Null if a slot is out of range. */
+  /** Converts a list of slots to a set, or returns null if a slot is out of range. */
   static @Nullable BitSet slots(List<Integer> list) {
     BitSet slots = new BitSet();
     for (int slot : list) {

@@ -28,7 +28,16 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Executes the steps of a move, on either side. Steps may come twice, late or out of order. */
+/**
+ * Executes the steps of a move (slot migration) on the source or the target group. Steps may be
+ * duplicated, delayed or reordered.
+ *
+ * <p>The target imports pages of records. The source then <i>freezes</i> the slots, which stops
+ * serving them, and the last page carries a <i>seal</i>: the digest and time against which the
+ * target verifies its copy. If the move commits, the target <i>activates</i> the slots and the
+ * source <i>releases</i> them. Finally, the group that does not own the slots <i>trims</i>
+ * (deletes) its copy.
+ */
 public final class MoveExecutor {
   private static final int TRIM_RECORDS = 1_000;
   private static final int TRIM_BYTES = 4 << 20;
@@ -43,7 +52,7 @@ public final class MoveExecutor {
     this.store = store;
   }
 
-  /** Null if the bytes are no step that this version knows. */
+  /** Parses a step, or returns null if the bytes are not a step that this version knows. */
   public static @Nullable MoveCommand parse(byte[] bytes) {
     MoveCommand command = Messages.parse(MoveCommand.parser(), bytes);
     return command == null || command.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET
@@ -51,7 +60,10 @@ public final class MoveExecutor {
         : command;
   }
 
-  /** Only pages need space. A group with a full disk must be able to give slots away. */
+  /**
+   * Returns whether the bytes are a step that is allowed on a full disk. Only imported pages need
+   * space, and a group with a full disk must be able to give slots away.
+   */
   public static boolean freesSpace(byte[] bytes) {
     MoveCommand command = parse(bytes);
     return command != null && !command.hasImportPage();
@@ -97,7 +109,8 @@ public final class MoveExecutor {
     if (!state.ownsAll(slots)) {
       return refused("it does not own the slots");
     }
-    // Otherwise sessions are written at the end of the batch, which may include the Trim.
+    // Write the cached client sessions first. They would otherwise be written at the end of the
+    // apply batch, which may also contain the Trim.
     sessions.flush();
     setOutgoing(Transfer.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
@@ -168,7 +181,7 @@ public final class MoveExecutor {
           .setMessage("it lacks page " + (incoming.pages() + 1));
     }
     if (page.hasSeal() && state.clockMillis() < page.getSeal().getClockMillis()) {
-      // A key that a read at the source found expired would return.
+      // With an earlier clock, a key that was read as expired at the source would reappear.
       return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("its clock is behind");
     }
     List<SlotRecord> records = SlotRecord.decode(page.getRecords());
@@ -178,7 +191,7 @@ public final class MoveExecutor {
     long digest = incoming.digest();
     byte[] highest = incoming.cursor().toByteArray();
     for (SlotRecord record : records) {
-      // The scan comes in key order, so most records need no lookup.
+      // The source's initial scan arrives in key order, so most records need no lookup.
       boolean isNew = Arrays.compareUnsigned(record.key(), highest) > 0;
       digest += replace(record.key(), isNew ? null : state.get(record.key()), record.value());
       highest = isNew ? record.key() : highest;
@@ -264,7 +277,7 @@ public final class MoveExecutor {
   }
 
   /**
-   * Replaces any record of a slot and its index entries, without an event.
+   * Replaces a record of any kind and its index entries, without notifying watchers.
    *
    * @return the change of the digest
    */

@@ -21,7 +21,13 @@ import dev.flotilla.proto.kv.v1.SlotSize;
 import dev.flotilla.proto.kv.v1.Survey;
 import java.util.BitSet;
 
-/** Answers the queries of a move. They reveal sessions, so no client may ask them. */
+/**
+ * Answers the queries of a move (slot migration). <i>Export</i> returns the next page of records;
+ * once the source has frozen (stopped serving) the slots, the last page carries a seal with the
+ * digest that the target verifies. <i>Survey</i> returns the sizes and digest of slots, and
+ * <i>Report</i> returns ownership and progress. Only nodes may send these queries, because the
+ * results reveal client sessions.
+ */
 public final class MoveQueries {
   private static final int MAX_PAGE_BYTES = 1 << 20;
   private static final int SURVEY_RECORDS = 4_096;

@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of reading all records of some slots in key order. Steps are short, because one thread
- * applies the entries of all groups of a node.
+ * A bounded step of a scan over all records of a set of slots, in key order. Steps are short,
+ * because the same thread applies the log entries of the node's other groups.
  */
 final class SlotScan {
   /** Starting to read a slot costs about as much as reading this many records. */
@@ -29,9 +29,9 @@ final class SlotScan {
   }
 
   /**
-   * Reads up to the limits, but always advances.
+   * Reads records up to the limits, but always makes progress.
    *
-   * @param from {@link #next} of the previous step; empty for the first
+   * @param from the result of {@link #next} for the previous step, or empty for the first step
    */
   static SlotScan of(
       ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
@@ -72,7 +72,7 @@ final class SlotScan {
     return records;
   }
 
-  /** The key at which the next step begins; empty when all slots have been read. */
+  /** Returns the key at which the next step begins, or an empty key if all slots have been read. */
   ByteString next() {
     return next == null ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(next);
   }

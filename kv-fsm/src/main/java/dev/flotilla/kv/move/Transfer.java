@@ -8,14 +8,16 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A group's last move in one direction. Immutable: nobody changes {@code slots}.
+ * The state of a group's latest move (slot migration) in one direction. Instances are immutable, so
+ * {@code slots} must not be modified.
  *
- * @param id of the move; 0 = there was none
- * @param slots whose records the group holds without serving them
- * @param pages imported so far
- * @param digest of the imported records
- * @param frozenIndex the source's log index of the Freeze
- * @param cursor the highest imported key, or the key at which Trim continues
+ * @param id the move's id, or 0 if there has been no move
+ * @param slots the slots whose records the group stores but does not serve
+ * @param pages the number of pages of records imported so far
+ * @param digest the digest of the imported records
+ * @param frozenIndex the index in the source's log at which the source stopped serving the slots
+ * @param cursor the highest imported key, or the key at which trimming (deleting the obsolete copy)
+ *     continues
  */
 public record Transfer(
     long id,
@@ -30,18 +32,22 @@ public record Transfer(
 
   public enum Phase {
     DONE,
-    /** At the target. */
+    /** The target is importing pages. */
     COPYING,
-    /** At the target: sealed, and waiting for the decision. */
+    /**
+     * The target has a complete, verified copy, and waits for the move to be committed or aborted.
+     */
     READY,
-    /** At the source: waiting for the decision. */
+    /**
+     * The source has stopped serving the slots, and waits for the move to be committed or aborted.
+     */
     FROZEN,
-    /** At the source: the target serves the slots, and no record is deleted yet. */
+    /** The source has handed the slots over to the target, but has not deleted any record yet. */
     RELEASED,
     TRIMMING
   }
 
-  /** A phase is stored as its position here. */
+  /** The storage encoding of phases: each is stored as its index in this list. */
   private static final List<Phase> STORED =
       List.of(Phase.DONE, Phase.COPYING, Phase.READY, Phase.FROZEN, Phase.RELEASED, Phase.TRIMMING);
 
@@ -61,7 +67,10 @@ public record Transfer(
     return id == moveId && phase == expected;
   }
 
-  /** Whether only the decision in {@code meta} tells which group serves the slots next. */
+  /**
+   * Returns whether the group is waiting for the metadata group to decide who serves the slots
+   * next.
+   */
   boolean awaitsDecision() {
     return phase == Phase.FROZEN || phase == Phase.READY;
   }

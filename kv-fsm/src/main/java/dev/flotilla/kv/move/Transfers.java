@@ -4,7 +4,7 @@ import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
-/** A group's last move in each direction. */
+/** The replicated state of a group's latest outgoing and incoming move (slot migration). */
 public record Transfers(Transfer outgoing, Transfer incoming) {
   static final Transfers NONE = new Transfers(Transfer.NONE, Transfer.NONE);
 
@@ -16,12 +16,12 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
     return new Transfers(outgoing, transfer);
   }
 
-  /** Whether the group has taken part in a move. */
+  /** Returns whether the group has ever taken part in a move. */
   public boolean any() {
     return outgoing.id() != 0 || incoming.id() != 0;
   }
 
-  /** Whether the slot's records belong to a move, so that nothing else may change them. */
+  /** Returns whether a move controls the slot's records, so that nothing else may change them. */
   public boolean holds(int slot) {
     return outgoing.slots().get(slot) || incoming.slots().get(slot);
   }
@@ -30,15 +30,16 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
     return !outgoing.slots().isEmpty() || !incoming.slots().isEmpty();
   }
 
-  /** Whether the slot is between two groups. */
+  /** Returns whether the slot is being handed over, during which neither group serves it. */
   public boolean pauses(int slot) {
     return (outgoing.awaitsDecision() && outgoing.slots().get(slot))
         || (incoming.awaitsDecision() && incoming.slots().get(slot));
   }
 
   /**
-   * Whether any slot is between two groups. A sealed import counts, because the group's other move
-   * may raise its epoch above that of the import before the import is activated.
+   * Returns whether any slot is being handed over. A fully copied incoming move counts too, because
+   * the outgoing move may raise the group's epoch (the version of its slot assignment) above that
+   * of the incoming move before the incoming slots are served.
    */
   public boolean frozen() {
     return outgoing.awaitsDecision() || incoming.awaitsDecision();

@@ -7,11 +7,12 @@ import dev.flotilla.proto.kv.v1.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of a batch as its session stores them: {@code 0xFF { length answer }*}. An answer is
- * a {@link KeyResult}, or empty for a skipped write.
+ * Encodes the results of a batch of independent writes for the client's session, which stores them
+ * to deduplicate retries. The format is {@code 0xFF { length result }*}, where each result is a
+ * {@link KeyResult}, or is empty for a skipped write.
  */
 public final class BatchResult {
-  /** No {@link KeyResult} begins with it. */
+  /** The first byte of the encoding. No {@link KeyResult} begins with this byte. */
   private static final int MARKER = 0xFF;
 
   private static final CommandResult SKIPPED =
@@ -24,7 +25,9 @@ public final class BatchResult {
   }
 
   /**
-   * @param result null for a skipped write
+   * Appends the result of the next write.
+   *
+   * @param result the result, or null if the write was skipped
    */
   public void add(@Nullable KeyResult result) {
     if (result == null) {
@@ -39,7 +42,7 @@ public final class BatchResult {
     return writer.toArray();
   }
 
-  /** Whether a stored answer is that of a batch. */
+  /** Returns whether a stored response belongs to a batch. */
   public static boolean isOfBatch(byte[] answer) {
     return (answer[0] & 0xFF) == MARKER;
   }

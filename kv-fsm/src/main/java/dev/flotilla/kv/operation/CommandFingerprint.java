@@ -8,8 +8,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
 
 /**
- * A 32-bit hash of a command, stored in its session. The hash covers fields, not encoded bytes:
- * replicas and clients of different versions may encode the same command differently.
+ * A 32-bit hash of a command, which the client's session stores to distinguish a retry from a
+ * different command with the same sequence number. The hash covers fields rather than encoded
+ * bytes, because replicas and clients of different versions may encode the same command
+ * differently.
  */
 public final class CommandFingerprint {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
@@ -18,9 +20,7 @@ public final class CommandFingerprint {
 
   private CommandFingerprint() {}
 
-  /**
-   * @param command with an operation on a key, a batch or a Commit
-   */
+  /** Returns the fingerprint of a single-key operation, a batch, or a transaction's Commit. */
   public static int of(Command command) {
     CommandFingerprint fingerprint = new CommandFingerprint();
     fingerprint.addOperation(command);
@@ -28,7 +28,8 @@ public final class CommandFingerprint {
       fingerprint.addOperation(write);
     }
     if (command.hasCommit()) {
-      // Its operations are those of one group, which differ between the attempts.
+      // Use the fingerprint of the whole transaction. A Commit carries only one group's operations,
+      // which may differ between attempts.
       fingerprint.add(command.getCommit().getFingerprint()).add(command.getCommit().getKeepValue());
     }
     return (int) fingerprint.hash.getAsLong();
@@ -37,7 +38,7 @@ public final class CommandFingerprint {
   private void addOperation(Command command) {
     hash.putInt(command.getOpCase().getNumber());
     KeyOperation operation = KeyOperations.of(command);
-    // A batch skips all others, so their fields do not matter.
+    // A batch skips everything but single-key writes, so other operations' fields do not matter.
     if (operation != null) {
       operation.fingerprint(command, this);
     }

@@ -8,9 +8,11 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.DecimalCounter;
 import java.util.OptionalLong;
 
-/** Treats a value as a {@link DecimalCounter}. */
+/** The operations that treat a key's value as a {@link DecimalCounter}. */
 enum CounterOperation implements KeyOperation {
-  /** An overflow of 64 bits is reported like a violated bound. */
+  /**
+   * Adds a delta to the counter. A 64-bit overflow is reported in the same way as a violated bound.
+   */
   ADD {
     @Override
     public CommandOperation description() {
@@ -49,7 +51,8 @@ enum CounterOperation implements KeyOperation {
         return Evaluation.wrongType(current);
       }
       if (current != null && current.valueBytes() > DecimalCounter.MAX_BYTES) {
-        return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0); // and the value stays unread
+        // Checking the length first avoids loading a large value.
+        return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0);
       }
       OptionalLong counter =
           current == null ? OptionalLong.of(0) : DecimalCounter.parse(current.value());

@@ -7,26 +7,31 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command would do, and its answer once that is stored.
+ * The outcome of evaluating a command on a key, before anything is stored.
  *
- * @param write null if it has no effect
+ * @param write the change to store, or null if the command has no effect
+ * @param result the response to return once the change is stored
  */
 public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
-  /** No effect, and a result that tells the key's present revision. */
+  /** Returns an evaluation without a write, whose result reports the key's current revision. */
   static Evaluation unchanged(KeyState key, Code code, long number) {
     return new Evaluation(null, key.result(code, number));
   }
 
-  /** No effect, because the key has a type that the command does not expect. */
+  /**
+   * Returns an evaluation that rejects the command because the key is a Redis collection rather
+   * than a string.
+   */
   static Evaluation wrongType(DataRecord current) {
     return new Evaluation(null, KeyResult.wrongType(current));
   }
 
   /**
-   * For operations that need a present key, and may return its value. An absent key stays absent,
-   * and uses no revision.
+   * Evaluates an operation that applies only to an existing key and may return its value. An absent
+   * key stays absent, and no revision is consumed.
    *
-   * @param change gets the key's record, unless the command has no effect
+   * @param change computes the change from the key's record, and is not called if the command has
+   *     no effect
    */
   static Evaluation ifPresent(
       KeyState key,

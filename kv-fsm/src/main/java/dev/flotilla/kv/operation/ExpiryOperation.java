@@ -5,7 +5,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.operation.CommandOperation;
 
-/** Changes when a key expires. Its value and its revision stay as they are. */
+/** The operations that change when a key expires, and leave its value and revision unchanged. */
 enum ExpiryOperation implements KeyOperation {
   TOUCH {
     @Override

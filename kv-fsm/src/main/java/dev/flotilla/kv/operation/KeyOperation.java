@@ -4,33 +4,48 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import org.jspecify.annotations.Nullable;
 
-/** The execution of a write to one key. A method that takes a command expects one of its own. */
+/**
+ * The implementation of one kind of single-key write. Every method that takes a command requires a
+ * command of that kind.
+ */
 public interface KeyOperation {
   CommandOperation description();
 
-  /** Why the command is invalid whatever the state is; null if nothing of its own is wrong. */
+  /**
+   * Runs the state-independent checks specific to this operation. Returns an error message, or null
+   * if the checks pass.
+   */
   default @Nullable String problem(Command command) {
     return null;
   }
 
-  /** The time to live that it asks for, which the executor checks. */
+  /** Returns the requested time to live, or 0 if there is none. The caller validates the value. */
   default long ttlMillis(Command command) {
     return 0;
   }
 
-  /** The time of expiry that it asks for instead, which the executor checks too; 0 = none. */
+  /**
+   * Returns the requested absolute expiry time, or 0 if there is none. The caller validates the
+   * value.
+   */
   default long expiresAtMillis(Command command) {
     return 0;
   }
 
-  /** The size of the largest value that it may store, which the executor checks. */
+  /**
+   * Returns the size of the largest value that the command may store. The caller validates the
+   * size.
+   */
   default int maxValueBytes(Command command) {
     return description().valueBytes(command);
   }
 
-  /** Adds every field. A field of a later release is added only if it is set. */
+  /**
+   * Adds every field of the command to the hash that identifies retries. A field introduced in a
+   * later release must be added only if it is set, so that stored hashes stay valid.
+   */
   void fingerprint(Command command, CommandFingerprint fingerprint);
 
-  /** What a valid command does to the key. Changes nothing, and never throws. */
+  /** Computes the effect of a valid command on the key. Has no side effects, and never throws. */
   Evaluation evaluate(Command command, KeyState key);
 }

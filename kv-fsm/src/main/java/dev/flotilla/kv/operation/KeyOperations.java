@@ -6,14 +6,14 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the execution of a command. */
+/** Maps a command to the {@link KeyOperation} that implements it. */
 public final class KeyOperations {
   private static final Map<CommandOperation, KeyOperation> ALL =
       byDescription(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
 
   private KeyOperations() {}
 
-  /** Null unless the command is a write to one key. */
+  /** Returns the command's implementation, or null if the command is not a single-key write. */
   public static @Nullable KeyOperation of(Command command) {
     return ALL.get(CommandOperation.of(command));
   }

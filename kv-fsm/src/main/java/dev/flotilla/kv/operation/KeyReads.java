@@ -7,14 +7,15 @@ import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
 
-/** The operations of a transaction that never change their key. */
+/** Evaluates the read-only operations of a transaction: condition checks and reads. */
 public final class KeyReads {
   private KeyReads() {}
 
   /**
-   * The result, still without the parts that a read asks for.
+   * Returns the operation's result. The caller adds any requested parts (sub-records of the key,
+   * such as the pages of a collection).
    *
-   * @param command of an operation that {@linkplain CommandOperation#onlyReads only reads}
+   * @param command a {@linkplain CommandOperation#onlyReads read-only} operation
    */
   public static CommandResult evaluate(Command command, KeyState key) {
     CommandOperation operation = CommandOperation.of(command);

@@ -11,20 +11,24 @@ import dev.flotilla.proto.operation.QuotaLimits;
 import dev.flotilla.proto.operation.ValueTypes;
 
 /**
- * The result of a command that was executed on its key. Sessions store all fields, so that a
- * duplicate command gets the same bytes.
+ * The result of a single-key command. The client's session stores all fields, so that a retried
+ * command receives an identical response.
  *
- * @param number 0 unless the code has one
- * @param value empty unless the code has one
+ * @param number a counter's value, a value's size or a type's number, depending on the code, or 0
+ *     if the code has no number
+ * @param value the returned bytes, or empty if the code has no value
  */
 public record KeyResult(Code code, long revision, boolean existed, long number, ByteString value) {
   /**
-   * The largest value a command returns. Small, because a session stores results and is rewritten
-   * on each command of its client.
+   * The maximum size of a returned value. The limit is low, because a session stores results and is
+   * rewritten on each command of its client.
    */
   public static final int MAX_VALUE_BYTES = 16 << 10;
 
-  /** A status, and what comes with it. The ordinal is stored: append new codes at the end. */
+  /**
+   * The kind of result, which determines the status and the payload. Ordinals are stored, so new
+   * codes must be appended.
+   */
   public enum Code {
     OK(Status.STATUS_OK, false),
     CONDITION_FAILED(Status.STATUS_CONDITION_FAILED, false),
@@ -33,9 +37,12 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     NOT_A_NUMBER(Status.STATUS_NOT_A_NUMBER, false),
     VALUE(Status.STATUS_OK, false),
     VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, true),
-    /** Its number is that of the key's type. */
+    /** The key is not a string. The result's number identifies the key's type. */
     WRONG_TYPE(Status.STATUS_INVALID, true),
-    /** Its value is the quota's prefix. From level 6 on. */
+    /**
+     * A storage quota is full, and the result's value is the quota's key prefix. Requires feature
+     * level 6 (the cluster-wide format version).
+     */
     OVER_QUOTA(Status.STATUS_INVALID, false);
 
     private static final Code[] ALL = values();
@@ -70,9 +77,9 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
   }
 
   /**
-   * Reads an answer written by {@link #encode}.
+   * Decodes a result written by {@link #encode}.
    *
-   * @throws IllegalStateException when its code is unknown
+   * @throws IllegalStateException if the code is unknown
    */
   public static KeyResult decode(byte[] bytes) {
     RecordReader reader = new RecordReader(bytes);

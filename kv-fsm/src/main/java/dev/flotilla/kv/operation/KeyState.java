@@ -7,14 +7,14 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that an operation knows besides its command.
+ * The state of a key, against which an operation is evaluated.
  *
- * @param stored the key's record, which may have expired; null if there is none
- * @param nextRevision of the key's slot
- * @param clockMillis the replicated clock
+ * @param stored the key's record, which may have expired, or null if there is none
+ * @param nextRevision the next revision of the key's slot
+ * @param clockMillis the time on the group's replicated clock
  */
 public record KeyState(@Nullable DataRecord stored, long nextRevision, long clockMillis) {
-  /** The key's record; null if it is absent or has expired. */
+  /** Returns the key's record, or null if the key is absent or has expired. */
   public @Nullable DataRecord live() {
     return stored != null && stored.isLive(clockMillis) ? stored : null;
   }
@@ -31,31 +31,36 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     };
   }
 
-  /** On the replicated clock; 0 = never. */
+  /**
+   * Converts a TTL to an expiry time on the replicated clock. A TTL of 0 yields 0, which means no
+   * expiry.
+   */
   long expiresAt(long ttlMillis) {
     return ttlMillis == 0 ? 0 : clockMillis + ttlMillis;
   }
 
-  /** The same for a command that may name the time itself; 0 = it does not. */
+  /** Returns {@code atMillis} if it is not 0, and otherwise the expiry time for the TTL. */
   long expiresAt(long ttlMillis, long atMillis) {
     return atMillis != 0 ? atMillis : expiresAt(ttlMillis);
   }
 
-  /** A result that tells the key's present revision. */
+  /** Returns a result that reports the key's current revision. */
   KeyResult result(KeyResult.Code code, long number) {
     DataRecord current = live();
     return new KeyResult(code, current == null ? 0 : current.revision(), current != null, number);
   }
 
-  /** The record after a write of a string. */
+  /** Returns the record that results from writing a string value. */
   DataRecord withValue(ByteString value, long expiresAtMillis) {
     return withValue(value, ValueType.VALUE_TYPE_STRING, false, expiresAtMillis, 0);
   }
 
   /**
-   * The record after a write of the value.
+   * Returns the record that results from writing a value of any type.
    *
-   * @param restored the revision that an import asks for; 0 = none
+   * @param keepsParts whether the key keeps its parts (sub-records, such as the pages of a
+   *     collection)
+   * @param restored the revision requested by an import, or 0 if there is none
    */
   DataRecord withValue(
       ByteString value, ValueType type, boolean keepsParts, long expiresAtMillis, long restored) {

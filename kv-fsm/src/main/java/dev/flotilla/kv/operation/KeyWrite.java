@@ -4,11 +4,11 @@ import dev.flotilla.kv.record.DataRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of a key that is not stored yet.
+ * A change to a key that has been computed but not yet stored.
  *
- * @param record the key's new record; null to delete it
- * @param slotRevision the revision of the slot after the change
- * @param isEvent whether watchers see it
+ * @param record the key's new record, or null to delete the key
+ * @param slotRevision the revision of the key's slot after the change
+ * @param isEvent whether watchers are notified of the change
  */
 public record KeyWrite(@Nullable DataRecord record, long slotRevision, boolean isEvent) {
   static KeyWrite ofValue(DataRecord record) {

@@ -6,17 +6,21 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.CommandResult;
 
 /**
- * The answer of a transaction as its session stores it. Protobuf's bytes would not do, because
- * replicas of two releases need not encode a message alike.
+ * Encodes a transaction's response for the client's session, which stores it to deduplicate
+ * retries. Protobuf encoding is unsuitable, because replicas of different releases may serialize
+ * the same message differently.
  *
  * <pre>
- * answer   0xFE result { result }*
+ * response 0xFE result { result }*
  * result   status flags revision [number(8)] [failedOp] [changeRevision expiresIn] [length value]
  *          [length message] [type]
  * </pre>
  */
 public final class TxnAnswer {
-  /** Neither a {@link KeyResult} nor a {@link BatchResult} begins with it. */
+  /**
+   * The first byte of the encoding. Neither a {@link KeyResult} nor a {@link BatchResult} begins
+   * with this byte.
+   */
   private static final int MARKER = 0xFE;
 
   private static final int EXISTED = 1;
@@ -32,12 +36,12 @@ public final class TxnAnswer {
 
   private TxnAnswer() {}
 
-  /** Whether a stored answer is that of a transaction. */
+  /** Returns whether a stored response belongs to a transaction. */
   public static boolean isOfTransaction(byte[] answer) {
     return (answer[0] & 0xFF) == MARKER;
   }
 
-  /** Whether a result that a coordinator has sent can be stored. */
+  /** Returns whether this format can represent a result that a transaction coordinator has sent. */
   public static boolean isStorable(CommandResult result) {
     return result.getStatusValue() > 0
         && result.getRevision() >= 0

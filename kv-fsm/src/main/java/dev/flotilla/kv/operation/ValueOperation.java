@@ -11,7 +11,10 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.CommandOperation;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and deletes whole values. */
+/**
+ * The operations that put or delete a key's whole value. A put of a Redis collection may also keep
+ * or edit the key's parts (sub-records, such as the pages of its B+tree).
+ */
 enum ValueOperation implements KeyOperation {
   PUT {
     @Override
@@ -108,7 +111,10 @@ enum ValueOperation implements KeyOperation {
     }
   };
 
-  /** Keeps a slot's later revisions far from overflow. */
+  /**
+   * The highest revision that an import may request, which keeps a slot's later revisions far from
+   * overflow.
+   */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 
   private static boolean namesParts(Put put) {

@@ -20,42 +20,49 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** One quota in one group. */
+/**
+ * A group's state for one storage quota on a key prefix: the rule, the usage counters and the
+ * eviction progress. The quota has one counter for each measure (way of counting) that it needs:
+ * release 0.5's legacy sizes, exact sizes, or exact sizes of volatile keys (keys with a TTL). A new
+ * counter is initialized by an incremental scan of the keys.
+ */
 final class CountedQuota {
-  // The stored flags.
+  // The stored bits for the flags of QuotaRule. RECOUNTS means that exact sizes are being counted
+  // while the legacy count is still enforced. OVERFULL means that usage has reached 1.5 times the
+  // limit.
   private static final int EVICTS = 1;
   private static final int ONLY_VOLATILE = 2;
   private static final int EXACT_SIZES = 4;
   private static final int RECOUNTS = 8;
   private static final int OVERFULL = 16;
 
-  /** Names it in this group's records. Another quota may get it once this one is removed. */
+  /** The quota's id in this group's records. The id may be reused after the quota is removed. */
   final int id;
 
   final ByteString prefix;
   final byte[] prefixBytes;
 
-  /** Only the prefix and the flags are set. */
+  /** The quota's rule, in which only the prefix and the flags are set. */
   QuotaRule rule = QuotaRule.getDefaultInstance();
 
-  /** On the replicated clock. */
+  /** The time on the replicated clock until which the quota is considered full. */
   long fullUntilMillis;
 
-  /** One for each measure that the rule needs. */
+  /** The usage counters, one for each measure that the rule needs. */
   final List<Tally> tallies = new ArrayList<>();
 
   long evictedKeys;
   long refusedWrites;
 
-  // The state of the search for victims is not replicated.
+  // The remaining fields belong to the search for eviction victims, and are not replicated.
 
-  /** Where the search for victims goes on. */
+  /** The key at which the next search starts. */
   ByteString searchFrom;
 
-  /** How many searches in a row have found no victim. */
+  /** The number of consecutive searches that found no victim. */
   int failedSearches;
 
-  /** How many names the searches have passed since the last victim or the last failure. */
+  /** The number of keys scanned since the last victim or the last failed search. */
   long namesWithoutVictim;
 
   CountedQuota(int id, ByteString prefix) {
@@ -116,25 +123,27 @@ final class CountedQuota {
     return rule.getEvicts() && evictable().includes(record);
   }
 
-  /** Whether a count that decides on refusals or evictions is still incomplete. */
+  /**
+   * Returns whether a counter that determines rejections or evictions is still being initialized.
+   */
   boolean isCounting() {
     return !enforced().isComplete() || !evictable().isComplete();
   }
 
-  /** The end of its keys in the ordered index. */
+  /** Returns the exclusive upper bound of the quota's keys in the ordered key index. */
   byte @Nullable [] indexEnd() {
     ByteString end = KeyInterval.ofPrefix(prefix).end();
     return end == null ? RecordKeys.afterArea(KeyCodec.ORDERED) : KeyCodec.ordered(end);
   }
 
-  /** Stores the counters. */
+  /** Stores the numbers of evicted keys and rejected writes. */
   void saveProgress(ReplicatedState state) {
     RecordWriter writer =
         new RecordWriter(16)
             .writeByte(RecordFormat.VERSION)
             .writeNumber(evictedKeys)
             .writeNumber(refusedWrites);
-    // Release 0.5 expects the position of its one walk in the same record.
+    // Release 0.5 expects the scan position of its only counter in this record.
     Tally legacy = tally(QuotaMeasure.QUOTA_MEASURE_LEGACY);
     byte[] next = legacy == null ? null : legacy.uncounted;
     state
@@ -144,7 +153,7 @@ final class CountedQuota {
             (next == null ? writer.writeByte(0) : writer.writeByte(1).writeBytes(next)).toArray());
   }
 
-  /** Stores the position of a tally's walk. */
+  /** Stores the position of a counter's initial scan. */
   void saveWalk(ReplicatedState state, Tally tally) {
     byte[] next = tally.uncounted;
     if (tally.measure == QuotaMeasure.QUOTA_MEASURE_LEGACY) {
@@ -157,7 +166,10 @@ final class CountedQuota {
     }
   }
 
-  /** Reads the counters and creates the tallies, still without sums. The flags must be set. */
+  /**
+   * Loads the statistics, and creates the usage counters with totals of 0. The flags must already
+   * be set.
+   */
   void loadProgress(ReplicatedState state) {
     RecordReader reader =
         new RecordReader(Objects.requireNonNull(state.get(progressKey())), RecordFormat.VERSION);

@@ -4,26 +4,32 @@ import dev.flotilla.proto.operation.QuotaLimits;
 import java.util.Arrays;
 
 /**
- * When the keys of evicting quotas were last read or written, in a table of fixed size. Time is the
- * number of uses so far. A key that finds no room takes the place of the oldest in its bucket, so
- * the keys that the table lacks are about the oldest of all. Keys are named by their {@code
- * KeyHash}.
+ * A fixed-size, set-associative table of the last access times of keys, for approximate LRU
+ * eviction under storage quotas. Time is logical, and advances by one with each read or write. A
+ * new key replaces the oldest entry of a full bucket, so the keys missing from the table are
+ * approximately the least recently used. Keys are identified by their 64-bit {@code KeyHash}.
  */
 final class LastUses {
-  /** The age of a key that the table lacks. */
+  /** The age of a key that is not in the table. */
   static final long UNKNOWN = Long.MAX_VALUE;
 
   private static final long[] NONE = {};
 
-  /** A bucket fills one line of the processor's cache. */
+  /** The number of entries in a bucket, which fills one CPU cache line. */
   private static final int BUCKET = 8;
 
-  /** Each time that so many uses have passed, older entries go, before their times wrap around. */
+  /**
+   * After every interval of this many accesses, older entries are removed, before their timestamps
+   * wrap around.
+   */
   private static final int MAX_AGE = 1 << 30;
 
   private final int buckets;
 
-  /** Each is {@code quota(8) fingerprint(24) time(32)}, or 0. */
+  /**
+   * The entries, each packed into the bits {@code quota(8) fingerprint(24) time(32)}, or 0 if
+   * empty.
+   */
   private long[] entries = NONE;
 
   private final int[] sizes = new int[QuotaLimits.MAX_QUOTAS];
@@ -39,7 +45,7 @@ final class LastUses {
     return isActive;
   }
 
-  /** The table takes memory only while it is active. */
+  /** Enables or disables the table, which uses memory only while it is active. */
   void setActive(boolean active) {
     if (active != isActive) {
       isActive = active;
@@ -48,7 +54,7 @@ final class LastUses {
     }
   }
 
-  /** Notes a use of a key of this quota. */
+  /** Records an access to a key under the given quota. */
   void add(long hash, int quota) {
     int place = find(hash);
     if (place < 0) {
@@ -60,7 +66,10 @@ final class LastUses {
     tick();
   }
 
-  /** Notes a use of a key of which only the hash is known, if the table has it. */
+  /**
+   * Records an access to a key whose quota the caller does not know, provided that the key is in
+   * the table.
+   */
   void renew(long hash) {
     int place = isActive() ? find(hash) : -1;
     if (place >= 0) {
@@ -83,18 +92,21 @@ final class LastUses {
     }
   }
 
-  /** The number of uses since the key's last one, or {@link #UNKNOWN}. */
+  /** Returns the number of accesses since the key's last access, or {@link #UNKNOWN}. */
   long ageOf(long hash) {
     int place = find(hash);
     return place < 0 ? UNKNOWN : ageAt(place);
   }
 
-  /** How many keys of the quota the table has. */
+  /** Returns the number of the quota's keys in the table. */
   int size(int quota) {
     return sizes[quota];
   }
 
-  /** The ages of up to so many keys of the quota, ascending. Their hashes choose them. */
+  /**
+   * Returns the ages of a sample of the quota's keys, in ascending order. The sample is taken in
+   * hash order, and is therefore effectively random.
+   */
   long[] sampleAges(int quota, int most) {
     long[] ages = new long[Math.min(most, sizes[quota])];
     for (int found = 0; found < ages.length; sampleFrom = (sampleFrom + 1) % entries.length) {
@@ -127,7 +139,7 @@ final class LastUses {
     return -1;
   }
 
-  /** An empty place, if there is one. */
+  /** Returns the index of an empty entry in the bucket, or else of its oldest entry. */
   private int oldestIn(int first) {
     int oldest = first;
     for (int place = first; place < first + BUCKET; place++) {
@@ -154,7 +166,7 @@ final class LastUses {
     return (int) (((hash & 0xFFFF_FFFFL) * buckets) >>> 32) * BUCKET;
   }
 
-  /** Never 0. */
+  /** Returns a 24-bit fingerprint of the hash, which is never 0. */
   private static long fingerprintOf(long hash) {
     return Math.max(1, hash >>> 40);
   }

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Compares the counts of quotas with a walk over all records. Slow. */
+/**
+ * Verifies the usage counters of storage quotas against a scan of all records, for each measure
+ * (way of counting sizes). Slow.
+ */
 public final class QuotaAudit {
   private record Place(int slot, int quota) {}
 
@@ -29,7 +32,9 @@ public final class QuotaAudit {
 
   private QuotaAudit() {}
 
-  /** A sentence for each count that is wrong. The engine must have all writes. */
+  /**
+   * Returns a description of each counter that is wrong. All writes must have reached the engine.
+   */
   public static List<String> wrongCounts(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
     if (ledger.rulesRecord().length == 0) {
       return List.of();

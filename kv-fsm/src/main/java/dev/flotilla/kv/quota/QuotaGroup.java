@@ -1,14 +1,20 @@
 package dev.flotilla.kv.quota;
 
-/** What quotas need to know of their group's slots. */
+/** The view of a Raft group's slots that storage quotas need. */
 public interface QuotaGroup {
-  /** A frozen slot is owned until it is released. */
+  /**
+   * Returns whether the group owns the slot. During a slot migration, the source owns the slot
+   * until the handover completes, even after it has stopped serving the slot.
+   */
   boolean owns(int slot);
 
+  /** Returns whether clients may read and write the slot in this group. */
   boolean serves(int slot);
 
   long revision(int slot);
 
-  /** Changes with every move. */
+  /**
+   * Returns the version of the group's slot assignment, which changes with every slot migration.
+   */
   long epoch();
 }

@@ -28,7 +28,12 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** A group's quotas, with the bytes and keys under each. Without a quota it does nothing. */
+/**
+ * Tracks a group's storage quotas, with the bytes and keys under each quota's key prefix, and
+ * determines which writes are subject to a full quota. Usage is counted separately for each measure
+ * that a quota needs: release 0.5's legacy sizes, exact sizes, or exact sizes of volatile keys
+ * (keys with a TTL). The ledger does no work while there are no quotas.
+ */
 public final class QuotaLedger implements KeyListener {
   private static final CountedQuota[] NONE = {};
   private static final byte[] NO_RULES = {};
@@ -38,19 +43,22 @@ public final class QuotaLedger implements KeyListener {
   private final Map<QuotaMeasure, SlotCounts> counts = new EnumMap<>(QuotaMeasure.class);
   private final LastUses uses;
 
-  /** Ascending by prefix. */
+  /** The quotas, sorted by prefix. */
   private CountedQuota[] quotas = NONE;
 
   private final @Nullable CountedQuota[] byId = new CountedQuota[QuotaLimits.MAX_QUOTAS];
 
-  /** Of {@code meta}, when the rules were read there. */
+  /** The metadata group's revision at which the rules were read. */
   private long revision;
 
   private byte[] rulesRecord = NO_RULES;
   private long latestFullMillis;
 
   /**
-   * @param memoryBytes for the last uses of keys, taken only while a quota evicts
+   * Creates an empty ledger.
+   *
+   * @param memoryBytes the memory for the access times of keys, which is allocated only while a
+   *     quota has eviction enabled
    */
   public QuotaLedger(ReplicatedState state, QuotaGroup group, int memoryBytes) {
     this.state = state;
@@ -63,7 +71,7 @@ public final class QuotaLedger implements KeyListener {
     uses = new LastUses(memoryBytes);
   }
 
-  /** Call it after the slot table was loaded. */
+  /** Loads the quotas and their usage. Must be called after the slot table has been loaded. */
   public void load() {
     uses.setActive(false);
     byte[] record = state.get(KeyCodec.QUOTA_RULES);
@@ -94,12 +102,15 @@ public final class QuotaLedger implements KeyListener {
     uses.setActive(next.stream().anyMatch(quota -> quota.rule.getEvicts()));
   }
 
-  /** For the state hash; empty if the group has never had a quota. */
+  /**
+   * Returns the encoded rules for the state hash, or an empty array if the group has never had a
+   * quota.
+   */
   public byte[] rulesRecord() {
     return rulesRecord;
   }
 
-  /** Rules that are outdated or invalid have no effect. */
+  /** Replaces the quota rules, unless the new rules are outdated or invalid. */
   void set(SetQuotas command) {
     if (command.getRevision() < revision || !areValid(command.getRulesList())) {
       return;
@@ -155,7 +166,10 @@ public final class QuotaLedger implements KeyListener {
     state.staged().delete(quota.progressKey());
   }
 
-  /** Deletes the quota's tallies of other measures, and starts a walk for each missing one. */
+  /**
+   * Deletes the quota's counters for all other measures, and starts a scan for each missing
+   * counter.
+   */
   private void keepTallies(CountedQuota quota, Set<QuotaMeasure> measures) {
     for (Tally tally : List.copyOf(quota.tallies)) {
       if (!measures.contains(tally.measure)) {
@@ -172,11 +186,11 @@ public final class QuotaLedger implements KeyListener {
         quota.saveWalk(state, tally);
       }
     }
-    // A replica that has restarted must walk the tallies in the same order as the others.
+    // A restarted replica must initialize the counters in the same order as the other replicas.
     quota.tallies.sort(Comparator.comparing(tally -> tally.measure));
   }
 
-  // ---- finding ----
+  // ---- lookup ----
 
   List<CountedQuota> all() {
     return Arrays.asList(quotas);
@@ -195,7 +209,10 @@ public final class QuotaLedger implements KeyListener {
     return quota != null && quota.prefix.size() == prefix.size() ? quota : null;
   }
 
-  /** The quota over the name that begins at this offset. */
+  /**
+   * Returns the quota that covers the user key starting at {@code offset}, or null if there is
+   * none.
+   */
   @Nullable CountedQuota over(byte[] key, int offset) {
     int low = 0;
     int high = quotas.length - 1;
@@ -267,7 +284,7 @@ public final class QuotaLedger implements KeyListener {
     }
   }
 
-  /** Follows a change of the slots that the group owns. */
+  /** Adjusts the usage totals after a change of the slots that the group owns. */
   public void reassign(IntPredicate owned, IntPredicate owns) {
 
     for (QuotaMeasure measure : measuresInUse()) {
@@ -292,12 +309,15 @@ public final class QuotaLedger implements KeyListener {
 
   // ---- reads ----
 
-  /** Whether reads matter, because a quota evicts. Any thread may ask. */
+  /**
+   * Returns whether reads must be recorded, because a quota has eviction enabled. May be called
+   * from any thread.
+   */
   public boolean followsReads() {
     return uses.isActive();
   }
 
-  /** Notes that a client has read this key, which exists. */
+  /** Records that a client has read an existing key. */
   public void noteRead(ByteString name, DataRecord record) {
     CountedQuota quota = followsReads() ? over(name.toByteArray(), 0) : null;
     if (quota != null && quota.mayEvict(record)) {
@@ -305,20 +325,22 @@ public final class QuotaLedger implements KeyListener {
     }
   }
 
-  /** Notes that a balancer has answered a read of the key with this {@link KeyHash}. */
+  /** Records that a balancer has served the key with this {@link KeyHash} from its cache. */
   public void noteServed(long hash) {
     uses.renew(hash);
   }
 
-  // ---- refusing ----
+  // ---- enforcement ----
 
   public boolean isAnyFull() {
     return state.clockMillis() < latestFullMillis;
   }
 
   /**
-   * The rule of the full quota that must judge this write. Null if no quota over the record's key
-   * is full, or if the quota accepts the judgement of the write's sender.
+   * Returns the rule of the full quota against which a write must be checked. Returns null if no
+   * full quota covers the key, or if the sender has already checked the write. An overfull quota
+   * (at 1.5 times its limit) disregards the sender's check if that allowed growth because of a
+   * removal.
    */
   public @Nullable QuotaRule judging(Command write, byte[] key) {
     CountedQuota quota = isAnyFull() ? over(key, KeyCodec.HEAD_BYTES) : null;
@@ -329,13 +351,16 @@ public final class QuotaLedger implements KeyListener {
     return write.getPassesQuota() && !overrules ? null : quota.rule;
   }
 
-  /** What a write adds without its parts. Refusals depend on it, so it is a format. */
+  /**
+   * Returns the bytes that a write adds, excluding the pages of a collection. Replicas reject
+   * writes based on this result, so the formula must not change.
+   */
   public static long addedBytes(byte[] key, @Nullable DataRecord before, DataRecord after) {
     return (long) after.valueBytes()
         + (before == null ? KeyCodec.userKeyBytes(key) : -before.valueBytes());
   }
 
-  /** Counts the final answer to a write, if it is the refusal of a quota. */
+  /** Counts the final response to a write if it is a quota rejection. */
   public void countIfRefusal(CommandResult answer) {
     if (QuotaLimits.isRefusal(answer)) {
       countRefusals(QuotaLimits.prefixIn(answer.getMessage()), 1);

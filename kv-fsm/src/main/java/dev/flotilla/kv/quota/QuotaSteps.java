@@ -31,14 +31,25 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Executes the commands of quota.proto, and answers its queries. */
+/**
+ * Executes a group's commands and queries for storage quotas on key prefixes (quota.proto): setting
+ * the rules, counting existing keys, evicting keys and reporting usage. A quota has one usage
+ * counter for each measure (way of counting sizes) that it needs, and each counter is initialized
+ * by an incremental scan.
+ */
 public final class QuotaSteps {
-  /** Each costs a read, so a step of the walk delays clients about as long as a batch does. */
+  /**
+   * The maximum number of keys per scan step. Each key costs a read, so a step delays clients about
+   * as long as a write batch does.
+   */
   private static final int WALK_KEYS = 256;
 
   private static final int WALK_BYTES = 4 << 20;
 
-  /** Executes a write like a client's, on a key that is served and not locked. */
+  /**
+   * Executes a write in the same way as a client's write. The key must be served by this group and
+   * not be locked.
+   */
   public interface Writer {
     CommandResult execute(Command write, int slot);
   }
@@ -65,7 +76,9 @@ public final class QuotaSteps {
     this.writer = writer;
   }
 
-  /** Null if the bytes are no step that this version knows. */
+  /**
+   * Parses a quota command, or returns null if the bytes are not a command that this version knows.
+   */
   public static @Nullable QuotaCommand parse(byte[] bytes) {
     QuotaCommand command = Messages.parse(QuotaCommand.parser(), bytes);
     return command == null || command.getStepCase() == QuotaCommand.StepCase.STEP_NOT_SET
@@ -84,9 +97,9 @@ public final class QuotaSteps {
     return result.build();
   }
 
-  // ---- the first walk ----
+  // ---- initial scan ----
 
-  /** The command for the next step of a walk; null if all quotas are counted. */
+  /** Returns the command for the next scan step, or null if all counters are initialized. */
   public byte @Nullable [] nextWalkStep() {
     if (nextWalk() == null) {
       return null;
@@ -97,7 +110,10 @@ public final class QuotaSteps {
 
   private record Walk(CountedQuota quota, Tally tally) {}
 
-  /** Counts that are enforced come before recounts, so a recount delays no other quota. */
+  /**
+   * Returns the next counter to initialize, or null. Counters needed for enforcement come first, so
+   * that recounting one quota with a new measure delays no other quota.
+   */
   private @Nullable Walk nextWalk() {
     Walk recount = null;
     for (int i = 0; i < ledger.size(); i++) {
@@ -125,7 +141,8 @@ public final class QuotaSteps {
         quota.indexEnd(),
         (key, _) -> names.add(KeyCodec.orderedKey(key)) && names.size() <= WALK_KEYS);
     int next = 0;
-    // The limit counts values that a summary has spared too, because replicas must stop alike.
+    // The byte limit includes large values that did not have to be loaded, because all replicas
+    // must stop at the same key.
     for (long bytes = 0; next < Math.min(names.size(), WALK_KEYS) && bytes < WALK_BYTES; next++) {
       byte[] key = KeyCodec.data(names.get(next));
       DataRecord record = Objects.requireNonNull(records.data(key));
@@ -138,7 +155,9 @@ public final class QuotaSteps {
 
   // ---- eviction ----
 
-  /** The quota of a goal that still holds and is not reached; otherwise null. */
+  /**
+   * Returns the goal's quota if the goal is still valid and usage exceeds it, and null otherwise.
+   */
   private @Nullable CountedQuota above(EvictionGoal goal) {
     CountedQuota quota = ledger.named(goal.getPrefix());
     return quota != null
@@ -167,8 +186,9 @@ public final class QuotaSteps {
   }
 
   /**
-   * Returns the revision of the delete; 0 if the key stays. Removing a TTL raises the change
-   * revision too, so a key that has become persistent since the search stays.
+   * Deletes a victim unless it has changed, and returns the revision of the delete, or 0 if the key
+   * remains. Removing a TTL counts as a change, so a key that has become persistent since the
+   * search is kept.
    */
   private long delete(Victim victim) {
     int slot = Slots.of(victim.getKey());
@@ -186,9 +206,10 @@ public final class QuotaSteps {
   // ---- queries ----
 
   /**
-   * Null if the bytes are no such query.
+   * Executes a quota query, or returns null if the bytes are not a permitted quota query.
    *
-   * @param isOwn whether a node asks. Only it may search, which moves the search's hand
+   * @param isOwn whether the query comes from a node. Only nodes may search for victims, because a
+   *     search advances the eviction cursor
    */
   public @Nullable QuotaResult answer(byte[] bytes, boolean isOwn, long nowMillis) {
     QuotaQuery query = Messages.parse(QuotaQuery.parser(), bytes);

@@ -5,8 +5,9 @@ import dev.flotilla.proto.operation.QuotaLimits;
 import java.util.Objects;
 
 /**
- * A group's counts without the slots that a move has frozen. The move's target may count those
- * already, so the source must neither report them nor evict other keys for them.
+ * A group's quota usage by one measure (way of counting sizes), excluding frozen slots, which the
+ * group still owns but has stopped serving for a slot migration. The migration's target may already
+ * count those slots, so the source must neither report them nor evict other keys because of them.
  */
 final class ServedCounts {
   private final long[] frozenBytes = new long[QuotaLimits.MAX_QUOTAS];

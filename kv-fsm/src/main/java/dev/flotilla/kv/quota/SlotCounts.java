@@ -9,7 +9,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
-/** The stored bytes and keys of each quota in each slot. A count of no keys has no record. */
+/**
+ * Stores the usage, in bytes and keys, of each storage quota in each slot. There is no record for a
+ * quota that has no keys in a slot.
+ */
 final class SlotCounts {
 
   interface Visitor {
@@ -34,7 +37,7 @@ final class SlotCounts {
       bytes += reader.readNumber();
       keys += reader.readNumber();
     }
-    // A count is no reason to stop a replica, even a wrong one.
+    // A negative count is dropped, because even a wrong count must not crash a replica.
     if (keys <= 0 || bytes <= 0) {
       state.staged().delete(key);
     } else {

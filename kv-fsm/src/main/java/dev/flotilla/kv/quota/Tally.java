@@ -8,16 +8,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes and keys under one quota in one group, by one measure. A new tally walks the existing
- * keys in their order, and follows only the writes to keys that the walk has passed.
+ * Counts the bytes and keys under one storage quota in one group. The measure selects what is
+ * counted: release 0.5's legacy sizes, exact sizes, or exact sizes of volatile keys (keys with a
+ * TTL). A new counter scans the existing keys in order, and meanwhile tracks only writes to keys
+ * that the scan has passed.
  */
 final class Tally {
   final QuotaMeasure measure;
 
-  /** The first key that the walk has not passed; null once the walk has ended. */
+  /** The first key that the initial scan has not counted yet, or null once the scan is complete. */
   byte @Nullable [] uncounted;
 
-  // The sums over the owned slots.
+  // The totals over the slots that the group owns.
   long bytes;
   long keys;
 
@@ -30,7 +32,9 @@ final class Tally {
     return uncounted == null;
   }
 
-  /** Whether the walk has passed the record with this key, which must lie under the quota. */
+  /**
+   * Returns whether the initial scan has passed the record key, which must be covered by the quota.
+   */
   boolean hasPassed(byte[] key) {
     byte[] next = uncounted;
     return next == null

@@ -17,25 +17,26 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One search for keys to evict. A sample of the last uses says from which age on a key is among the
- * oldest eighth. The search then goes on through the quota's names in their order, like the hand of
- * a clock, and reads only the records of such keys. Comparing neighbours instead would evict hot
- * keys wherever they share a prefix.
+ * A single search for keys to evict from a storage quota, using approximate LRU. A sample of access
+ * times gives the age above which a key is among the oldest eighth. The search then advances a
+ * circular cursor through the quota's key names, as in the CLOCK algorithm, and reads only the
+ * records of keys of that age. Comparing adjacent keys instead would evict hot keys wherever they
+ * share a prefix.
  *
- * <p>If only keys with a TTL may go, the table of last uses holds only such keys. A name that it
- * lacks may then belong to a persistent key, which only its record tells.
+ * <p>If only keys with a TTL may be evicted, the access time table contains only such keys. A key
+ * that is missing from the table may then be persistent, which only its record reveals.
  */
 final class VictimSearch {
   static final int MAX_KEYS = 4_096;
 
   private static final double OLDEST_SHARE = 1.0 / 8;
 
-  /** Of the keys without a known use, it reads at most four for each that it takes. */
+  /** Among keys without a known access time, the search reads at most four per victim. */
   private static final double MIN_TAKEN_SHARE = 1.0 / 4;
 
   /**
-   * Below this share of evictable keys without a known use, they are not worth reading all
-   * persistent keys for.
+   * If a smaller fraction of the evictable keys has no known access time, finding them is not worth
+   * reading all persistent keys.
    */
   private static final double NEGLIGIBLE_SHARE = 1.0 / 64;
 
@@ -45,7 +46,10 @@ final class VictimSearch {
   private static final int MAX_READ_BYTES = 8 << 20;
 
   /**
-   * @param writesSince to its slot, which orders the keys whose uses are unknown
+   * A key that may be evicted.
+   *
+   * @param writesSince the number of writes to the key's slot since the key last changed, which
+   *     orders keys without a known access time
    */
   private record Candidate(Victim victim, long bytes, long age, long writesSince) {}
 
@@ -62,13 +66,13 @@ final class VictimSearch {
   private final long excessBytes;
   private final List<ByteString> names = new ArrayList<>();
 
-  /** Of the quota's keys, those that count as old. */
+  /** The fraction of the quota's keys that are considered old enough to evict. */
   private final double oldShare;
 
   private long minAge;
   private long maxAge = LastUses.UNKNOWN;
 
-  /** Of the keys with that age, those that are taken. */
+  /** The fraction of the candidates that are selected as victims. */
   private double takenShare = 1;
 
   private long namesLeft;
@@ -91,7 +95,8 @@ final class VictimSearch {
     this.excessBytes = excessBytes;
     evictable = quota.evictable();
     double needed = Math.max(OLDEST_SHARE, (double) excessBytes / evictable.bytes);
-    // The oldest keys may be locked, or on their way to another group.
+    // Double the fraction after each failed search, because the oldest keys may be locked or
+    // migrating to another group.
     oldShare = Math.min(1, Math.scalb(needed, quota.failedSearches));
   }
 
@@ -109,7 +114,7 @@ final class VictimSearch {
       quota.namesWithoutVictim += (long) NAMES_PER_KEY * maxKeys - namesLeft;
       sawAll |= hasPersistentKeys && quota.namesWithoutVictim >= quota.enforced().keys;
       result.setMore(oldShare < 1 || !sawAll);
-      // A stretch of persistent keys is no reason to accept younger victims.
+      // A run of persistent keys does not justify accepting more recently used victims.
       if (sawAll || !hasPersistentKeys) {
         quota.failedSearches += oldShare < 1 ? 1 : 0;
         quota.namesWithoutVictim = 0;
@@ -146,7 +151,10 @@ final class VictimSearch {
     }
   }
 
-  /** Returns whether it has seen every name. */
+  /**
+   * Collects the names of old keys, starting at the cursor and wrapping around. Returns whether
+   * every key was examined.
+   */
   private boolean collectNames(int wanted) {
     byte[] hand = KeyCodec.ordered(quota.searchFrom);
     return collectNames(hand, quota.indexEnd(), wanted)

@@ -1,16 +1,18 @@
 /**
- * A group's side of quotas. {@code dev.flotilla.control.quota} describes the whole.
+ * Storage quotas on key prefixes, with approximate LRU eviction. This package is one group's side,
+ * and {@code dev.flotilla.control.quota} describes the cluster-wide design.
  *
  * <ul>
- *   <li>The <b>rules</b> come through the log: the prefixes, which of them evict, and until when
- *       one is full. Only they decide whether a write is refused, and they are part of the state
- *       hash.
- *   <li>The <b>counts</b> are stored with each write, by slot, so that a move changes the sum at
- *       the moment at which it changes the owner. A new quota walks its keys in their order, and
- *       follows only the writes to those that it has passed. A quota has one such {@code Tally} for
- *       each measure that it needs: a second one during a recount, or if it evicts only keys with a
- *       TTL.
- *   <li>The <b>last uses</b> live in memory. They only choose the keys that an eviction names.
+ *   <li>The <b>rules</b> are replicated through the Raft log: the prefixes, which quotas evict, and
+ *       until when a quota is considered full. The rules alone decide whether a write is rejected,
+ *       and they are part of the state hash.
+ *   <li>The <b>usage counts</b> are stored per slot with each write, so that a slot migration
+ *       changes a group's total at the same moment as the slot's owner. A new quota scans its keys
+ *       in order, and meanwhile tracks only writes to keys that the scan has passed. A quota has
+ *       one such {@code Tally} for each measure (way of counting) that it needs. It has a second
+ *       one while it is recounted with exact sizes, or if it evicts only keys with a TTL.
+ *   <li>The <b>access times</b> exist only in memory. They are used only to choose the keys that an
+ *       eviction command lists.
  * </ul>
  */
 @NullMarked

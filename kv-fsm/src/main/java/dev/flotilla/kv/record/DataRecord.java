@@ -11,17 +11,20 @@ import dev.flotilla.proto.size.KeyBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stored key-value record.
+ * The stored record of a user key, which is either a string or a Redis collection. A collection may
+ * have parts (sub-records, such as the pages of its B+tree).
  *
- * @param revision slotRev at the last write
- * @param createRevision slotRev at the write that created the key
- * @param changeRevision slotRev at the last change, including TTL updates
- * @param expiresAtMillis when the key ends, on the replicated clock; 0 = never. A hash may end with
- *     its last field, before its {@link #ownExpiryMillis}
- * @param parts null unless the key is typed and has been given parts
- * @param start the record, or only what precedes its value if that is unread
- * @param valueOffset offset of the value in the record
- * @param unread null unless the record comes from its summary
+ * @param revision the slot's revision at the last write of the value
+ * @param createRevision the slot's revision at the write that created the key
+ * @param changeRevision the slot's revision at the last change, including TTL updates
+ * @param expiresAtMillis when the key expires on the replicated clock, or 0 if it never does. A
+ *     hash may expire with its last field, before its {@link #ownExpiryMillis}
+ * @param parts the id of the key's parts, or null if it has none
+ * @param start the encoded record, or only the metadata before the value if the value is loaded
+ *     lazily
+ * @param valueOffset the offset of the value in the encoded record
+ * @param unread the loader of the whole record if only its metadata has been read, and null
+ *     otherwise
  */
 public record DataRecord(
     long revision,
@@ -36,11 +39,11 @@ public record DataRecord(
     implements RecordValue {
 
   /**
-   * Names the parts of one key within its slot. It is never used again, so a key may get new parts
-   * while its old ones wait for the sweep.
+   * Identifies the parts of one key within its slot. An id is never reused, so a key can get new
+   * parts while its old ones await deletion.
    *
-   * @param revision slotRev at the transaction that wrote the first of them
-   * @param ordinal tells the keys of that transaction apart, which share the revision
+   * @param revision the slot's revision at the transaction that wrote the first part
+   * @param ordinal distinguishes the keys of that transaction, which share the revision
    */
   public record PartsId(long revision, int ordinal) {}
 
@@ -74,17 +77,17 @@ public record DataRecord(
         unread);
   }
 
-  /** The same value with another expiry. */
+  /** Returns a copy with a different expiry time. */
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
     return of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, value());
   }
 
-  /** The same value of a typed key, with these parts. */
+  /** Returns a copy of a collection's record that refers to the given parts. */
   public DataRecord withParts(PartsId parts) {
     return of(revision, createRevision, changeRevision, ownExpiryMillis(), type, parts, value());
   }
 
-  /** The same record with its deadlines moved by a restore. */
+  /** Returns this record with its expiry times postponed for a restore. */
   DataRecord withDeadline(TtlShift shift) {
     long shifted = shift.apply(ownExpiryMillis());
     FieldExpiry fields = fieldExpiry();
@@ -163,14 +166,17 @@ public record DataRecord(
         null);
   }
 
-  /** Null unless the key is a hash whose fields have deadlines. */
+  /** Returns the field expiry header, or null unless the key is a hash with expiring fields. */
   @Nullable FieldExpiry fieldExpiry() {
     return unread == null && type == ValueType.VALUE_TYPE_HASH
         ? FieldExpiry.of(type, value())
         : null;
   }
 
-  /** The expiry that the key itself was given; 0 = none. */
+  /**
+   * Returns the expiry time that was set on the key itself rather than on hash fields, or 0 if
+   * there is none.
+   */
   public long ownExpiryMillis() {
     FieldExpiry fields = expiresAtMillis == 0 ? null : fieldExpiry();
     return fields == null ? expiresAtMillis : fields.keyExpiresAt();
@@ -180,7 +186,10 @@ public record DataRecord(
     return expiresAtMillis == 0 || clockMillis < expiresAtMillis;
   }
 
-  /** Whether it is no string, so that only a caller who knows types may see its value. */
+  /**
+   * Returns whether the key is a Redis collection rather than a string. Only callers that handle
+   * value types may see a collection's value.
+   */
   public boolean isTyped() {
     return type != ValueType.VALUE_TYPE_STRING;
   }
@@ -200,12 +209,18 @@ public record DataRecord(
     return (unread == null ? start.length : unread.hash().bytes()) - valueOffset;
   }
 
-  /** The bytes of the value and its parts, by {@link KeyBytes}. Reads only a collection's value. */
+  /**
+   * Returns the size of the value and its parts, as defined by {@link KeyBytes}. A string's value
+   * is not loaded.
+   */
   public long contentBytes() {
     return isTyped() ? KeyBytes.ofCollection(type, value()) : valueBytes();
   }
 
-  /** Call it only before the record is replaced, because it may read it. */
+  /**
+   * Returns the value. Must be called before the stored record is replaced, because the value may
+   * be loaded lazily.
+   */
   public ByteString value() {
     return UnsafeByteOperations.unsafeWrap(bytes(), valueOffset, valueBytes());
   }

@@ -4,12 +4,15 @@ import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Recognizes the keys of the Redis port's databases, {@code redis/0/} to {@code redis/15/}. */
+/**
+ * Maps stored keys to the 16 Redis databases, which use the key prefixes {@code redis/0/} to {@code
+ * redis/15/}.
+ */
 public final class Databases {
   public static final int COUNT = 16;
   public static final int NONE = -1;
 
-  /** The keys of all databases lie from this key up to {@link #END}. */
+  /** The start of the key range that contains all databases. The range ends before {@link #END}. */
   public static final ByteString START = ByteString.copyFromUtf8("redis/0");
 
   public static final ByteString END = ByteString.copyFromUtf8("redis/:");

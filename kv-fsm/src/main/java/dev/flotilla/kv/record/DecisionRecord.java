@@ -6,7 +6,10 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Says that an attempt has committed, and with which locks. */
+/**
+ * The commit record of a two-phase commit. The record states that a transaction attempt has
+ * committed, and lists the locks whose writes must be applied.
+ */
 public record DecisionRecord(long decidedAtMillis, List<SlotLock> locks, byte[] bytes)
     implements RecordValue {
 

@@ -15,9 +15,9 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hashes of Redis's databases by {@link FieldExpiry#dueAt}. Only a balancer can remove fields,
- * so the group merely lists these keys. The index is derived from the records, and is no part of
- * the state hash.
+ * An index of Redis hashes by the time at which they are due, meaning that they have expired fields
+ * to remove ({@link FieldExpiry#dueAt}). Only a balancer can remove fields, so the group merely
+ * lists these keys. The index is derived from the records, and is not part of the state hash.
  */
 public final class DueKeyIndex implements KeyListener {
   private static final int MAX_PAGE_ENTRIES = 128;
@@ -35,7 +35,7 @@ public final class DueKeyIndex implements KeyListener {
     this.state = state;
   }
 
-  /** Call it after the state was loaded. */
+  /** Resets the cached lower bound. Must be called after loading the state. */
   public void load() {
     floor = KeyCodec.DUE_KEYS;
   }
@@ -72,7 +72,10 @@ public final class DueKeyIndex implements KeyListener {
     }
   }
 
-  /** Keys of slots that are not served count against the limit, so a page may be empty. */
+  /**
+   * Returns a page of due keys. Keys in slots that the group does not serve are omitted but count
+   * against the limit, so a page may be empty.
+   */
   public DueKeyPage list(ListDueKeys query, long nowMillis, IntPredicate serves) {
     int limit = Math.clamp(query.getLimit(), 1, MAX_PAGE_ENTRIES);
     List<byte[]> entries = scan(query.getFrom().toByteArray(), limit + 1, nowMillis);

@@ -4,13 +4,16 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * Which attempts can no longer commit with a slot as their anchor.
+ * The per-slot record that fences off stale attempts of two-phase commits. The fence applies to
+ * transactions whose primary key, and thus commit decision, is in the slot.
  *
- * @param ballot an attempt with locks needs a higher one
- * @param floor locks with a number up to this one were taken before a restore, and are gone
+ * @param ballot the highest ballot (the number that orders attempts by age) that has been aborted.
+ *     An attempt that holds locks needs a higher ballot to commit
+ * @param floor the highest slot revision whose locks were taken before a restore, and therefore no
+ *     longer exist
  */
 public record FenceRecord(long ballot, long floor) implements RecordValue {
-  /** Of a slot that has no such record. */
+  /** The fence of a slot that has no stored fence record. */
   public static final FenceRecord NONE = new FenceRecord(0, 0);
 
   public static FenceRecord parse(byte[] bytes) {

@@ -4,11 +4,12 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * Says that no key has these parts any more.
+ * Marks a set of parts (sub-records of a key, such as the pages of a collection) that no key refers
+ * to any longer. The expiry sweep deletes such parts incrementally.
  *
- * @param expiresAtMillis when the sweep is to go on, which is never in the future
- * @param nextPart the number at which it goes on. A scan from the first number would pass the
- *     deletion markers of all parts that are gone
+ * @param expiresAtMillis the record's time in the expiry index, which is never in the future
+ * @param nextPart the part number at which deletion resumes. A scan from the first number would
+ *     have to skip the tombstones of all deleted parts
  */
 public record GarbageRecord(long expiresAtMillis, long nextPart) implements RecordValue {
   static GarbageRecord parse(byte[] bytes) {

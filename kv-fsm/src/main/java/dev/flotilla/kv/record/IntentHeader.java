@@ -5,14 +5,19 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * Describes the intents that one attempt of a large transaction has in one slot.
+ * Describes the write intents (stored per-key locks with their pending writes) that one attempt of
+ * a large, multi-step transaction has in one slot. The header in the slot that stores the commit
+ * decision is the transaction's primary lock.
  *
- * @param number the slot's revision when the header was created
- * @param startMillis the transaction's age, for wait-die
- * @param leaseUntilMillis 0 unless this is the primary lock
- * @param writtenAtMillis when an intent first got its write; 0 = none has
- * @param databases a bit for each Redis database that those writes concern
- * @param cursor the key at which Resolve goes on, so that it need not pass deleted intents
+ * @param number the slot's revision when the header was created, which identifies the locks in the
+ *     commit decision
+ * @param startMillis the transaction's start time, which is its priority under wait-die
+ * @param leaseUntilMillis the end of the primary lock's lease, or 0 for any other header
+ * @param writtenAtMillis when the first intent received its pending write, or 0 if none has
+ * @param databases a bit mask of the Redis databases that the pending writes affect
+ * @param intents the number of intents
+ * @param cursor the key at which resolving the intents resumes, which avoids scanning the
+ *     tombstones of resolved ones
  */
 public record IntentHeader(
     long number,
@@ -80,7 +85,10 @@ public record IntentHeader(
         cursor);
   }
 
-  /** The first outcome stays, because a late Resolve may bring another. */
+  /**
+   * Returns a copy with the given outcome. An existing outcome is kept, because a delayed request
+   * to resolve the intents may carry a different one.
+   */
   public IntentHeader decided(boolean commits) {
     Outcome first = !isUndecided() ? outcome : commits ? Outcome.COMMITTED : Outcome.ABORTED;
     return new IntentHeader(

@@ -8,13 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A large transaction's lock on one key, with its write once that is prepared.
+ * A write intent: the stored lock of a large, multi-step transaction on one key, together with the
+ * pending write once that is prepared. An intent may own staged pages, which are the new B+tree
+ * pages of a collection and are stored as separate records ("parts").
  *
- * @param isGranted false while it waits for an ordinary lock, and only keeps further ones away
+ * @param isGranted false while the intent is queued behind an ordinary transaction's lock, during
+ *     which it only blocks new locks
  * @param keyExists whether the key had a record when the lock was granted
- * @param stagedRevision names its staged pages; 0 = it has none
- * @param nextPage the staged page at which Resolve goes on
- * @param lock has one entry, without a key. Its number is the revision of the write
+ * @param stagedRevision the revision that identifies the staged pages, or 0 if there are none
+ * @param nextPage the staged page at which applying the intent resumes
+ * @param lock a lock record with a single entry and an empty key. Its number is the revision of the
+ *     write, or 0 before the write is prepared
  */
 public record IntentRecord(
     boolean isGranted, boolean keyExists, long stagedRevision, long nextPage, LockRecord lock)
@@ -58,6 +62,7 @@ public record IntentRecord(
     return new IntentRecord(isGranted, keyExists, revision, page, lock);
   }
 
+  /** Returns a copy with the pending write and its note (an opaque payload for watchers). */
   public IntentRecord prepared(long revision, PendingWrite write, ByteString note) {
     return with(lockOf(revision, entry().expiresAtMillis(), write, note));
   }

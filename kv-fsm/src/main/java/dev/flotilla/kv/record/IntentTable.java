@@ -17,7 +17,10 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the intents of large transactions. It keeps their headers in memory, and reads the rest.
+ * Looks up the write intents of large transactions, which do not fit into one log entry. An intent
+ * is a stored lock on one key, with its pending write. A header describes the intents of one
+ * transaction attempt in one slot. The table keeps the headers in memory, and reads the intents
+ * from storage.
  */
 public final class IntentTable {
   private final ReplicatedState state;
@@ -62,7 +65,10 @@ public final class IntentTable {
     return stored == null ? null : IntentRecord.parse(stored);
   }
 
-  /** The key's intent as a lock, or null. A key in a served slot has at most one. */
+  /**
+   * Returns the key's intent as a lock, or null if there is none. A key in a slot that the group
+   * serves has at most one intent.
+   */
   public @Nullable KeyLock on(int slot, ByteString key) {
     for (Map.Entry<Attempt, IntentHeader> header : headers(slot).entrySet()) {
       IntentRecord intent = get(slot, header.getKey(), key);
@@ -76,7 +82,7 @@ public final class IntentTable {
     return null;
   }
 
-  /** Whether an intent keeps the key from expiring. */
+  /** Returns whether an intent keeps the key from expiring. */
   public boolean suspendsExpiry(int slot, ByteString key) {
     KeyLock lock = on(slot, key);
     return lock != null && lock.expiresAtMillis() != 0;
@@ -89,10 +95,12 @@ public final class IntentTable {
   }
 
   /**
-   * The lock of the first key in a range that a large transaction is about to write, or null.
+   * Returns the lock of the first key in a range that a large transaction is about to write, or
+   * null if there is none.
    *
-   * @param end exclusive; null = none
-   * @param present the stored keys of the range, in their order. An index has the others
+   * @param end the exclusive upper bound, or null for none
+   * @param present the existing keys of the range, in order. Keys that are about to be created are
+   *     found in the index of pending keys
    */
   public @Nullable KeyLock firstWrite(
       ByteString start, @Nullable ByteString end, List<ByteString> present, IntPredicate served) {
@@ -143,7 +151,10 @@ public final class IntentTable {
         .orElse(null);
   }
 
-  /** The time of the first write of each header in these slots that changes the database. */
+  /**
+   * Returns the time of the first pending write of each header in the given slots that affects the
+   * Redis database.
+   */
   public LongStream writtenAtMillis(int database, IntPredicate slots) {
     return bySlot.entrySet().stream()
         .filter(slot -> slots.test(slot.getKey()))

@@ -10,12 +10,20 @@ import dev.flotilla.slot.Slots;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Encodes and decodes engine keys; see {@link RecordFormat}. */
+/**
+ * Encodes and decodes the storage keys of a key-value group, whose layout {@link RecordFormat}
+ * defines. The first two bytes of a key are its area: a slot, an index, or the group's metadata.
+ *
+ * <p>Besides user keys, a slot contains client sessions, parts (sub-records of a key, such as the
+ * pages of a collection), and the records of transaction attempts: locks, intents (the per-key
+ * locks of large transactions) and commit decisions. A decision is stored in the transaction's
+ * primary slot, which is called "anchor" on the wire.
+ */
 public final class KeyCodec {
   /** Key prefix of the ordered key index. */
   public static final int ORDERED = 0xFFFD;
 
-  /** Key prefix of the entries of the expiry index that wait for the end of a move. */
+  /** Key prefix of the expiry index entries that are deferred until a slot migration ends. */
   public static final int DEFERRED = 0xFFFC;
 
   /** Key prefix of the index of locks and decisions. */
@@ -27,25 +35,34 @@ public final class KeyCodec {
   private static final int ATTEMPT_BYTES = 18;
   private static final int AREA_BYTES = 2;
 
-  /** Slot and type. */
+  /** The length of the prefix of a record key, which consists of the slot and the record type. */
   public static final int HEAD_BYTES = 3;
 
   private static final int PARTS_ID_BYTES = Long.BYTES + Short.BYTES;
 
   public static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
+
+  /** The key of the state of slot migrations. */
   public static final byte[] TRANSFERS = RecordKeys.group(0x02);
+
+  /** The key of the record that holds the state digest for which the summaries are valid. */
   static final byte[] SUMMARIES_SEAL = RecordKeys.group(0x03);
 
-  /** Summaries lie among the group's own records, where the audit of earlier releases ends. */
+  /**
+   * Key prefix of summaries, which copy the metadata of large records. Summaries are stored in the
+   * group's metadata area, which the consistency audit of earlier releases does not scan.
+   */
   private static final byte[] SUMMARIES = RecordKeys.group(0x04);
 
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
-  // The following are prefixes of keys.
+  // The following constants are key prefixes.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);
   public static final byte[] QUOTA_VOLATILE_COUNTS = RecordKeys.group(0x11);
+
+  /** Key prefix of the index of Redis hashes by the time at which they have expired fields. */
   static final byte[] DUE_KEYS = RecordKeys.group(0x20);
 
   private KeyCodec() {}
@@ -67,19 +84,19 @@ public final class KeyCodec {
     return key;
   }
 
-  /** The key of a user key's record, in whichever slot it belongs. */
+  /** Returns the record key for a user key, computing its slot. */
   public static byte[] data(ByteString userKey) {
     return data(Slots.of(userKey.toByteArray()), userKey);
   }
 
-  /** The first key after a slot's data records. */
+  /** Returns the exclusive upper bound of a slot's data records. */
   public static byte[] afterData(int slot) {
     byte[] key = head(slot, RecordKind.DATA, HEAD_BYTES);
     key[AREA_BYTES]++;
     return key;
   }
 
-  /** The key of an attempt's locks in a slot. */
+  /** Returns the key of an attempt's lock record in a slot. */
   public static byte[] locks(int slot, Attempt attempt) {
     return ofAttempt(slot, RecordKind.LOCKS, attempt);
   }
@@ -106,7 +123,10 @@ public final class KeyCodec {
     return UnsafeByteOperations.unsafeWrap(intentKey).substring(HEAD_BYTES + ATTEMPT_BYTES);
   }
 
-  /** Where a user's key begins in the index of pending keys. Each 0x00 becomes 0x00 0xFF. */
+  /**
+   * Returns the prefix of a user key's entries in the index of pending keys. Each 0x00 is escaped
+   * as 0x00 0xFF.
+   */
   static byte[] pendingKey(ByteString userKey) {
     RecordWriter key =
         new RecordWriter(AREA_BYTES + userKey.size())
@@ -121,8 +141,8 @@ public final class KeyCodec {
   }
 
   /**
-   * An intent's entry in that index. It ends with 0x00 0x00 and the attempt, because a move may
-   * bring a key's new intent before it deletes the old one.
+   * Returns an intent's entry in the index of pending keys. The entry ends with 0x00 0x00 and the
+   * attempt, because a slot migration may import a key's new intent before it deletes the old one.
    */
   static byte[] pendingKey(byte[] intentKey) {
     byte[] start = pendingKey(keyOfIntent(intentKey));
@@ -145,11 +165,15 @@ public final class KeyCodec {
     return ofAttempt(attempt.getAnchorSlot(), RecordKind.DECISION, attempt);
   }
 
-  /** The slot's decisions lie from this key up to that of its {@link #fence}. */
+  /**
+   * Returns the lower bound of a slot's decisions. The upper bound is the key returned by {@link
+   * #fence}.
+   */
   public static byte[] firstDecision(int slot) {
     return head(slot, RecordKind.DECISION, HEAD_BYTES);
   }
 
+  /** Returns the key of the record that prevents aborted attempts from committing in the slot. */
   public static byte[] fence(int slot) {
     return head(slot, RecordKind.FENCE, HEAD_BYTES);
   }
@@ -163,7 +187,7 @@ public final class KeyCodec {
     return key;
   }
 
-  /** The attempt in the key of a record of locks or of a decision. */
+  /** Extracts the attempt from the key of a lock, intent or decision record. */
   public static Attempt attemptOf(byte[] key) {
     ByteBuffer fields = ByteBuffer.wrap(key).position(HEAD_BYTES);
     return Attempt.newBuilder()
@@ -179,6 +203,7 @@ public final class KeyCodec {
     return key;
   }
 
+  /** Returns the key of the garbage record that schedules the given parts for deletion. */
   public static byte[] garbage(int slot, PartsId id) {
     return ofParts(slot, RecordKind.GARBAGE, id, 0);
   }
@@ -191,7 +216,7 @@ public final class KeyCodec {
     return key;
   }
 
-  /** The id in the key of a part or of a garbage record. */
+  /** Extracts the id of the parts from the key of a part or of a garbage record. */
   public static PartsId partsIdOf(byte[] key) {
     ByteBuffer fields = ByteBuffer.wrap(key).position(HEAD_BYTES);
     return new PartsId(fields.getLong(), fields.getShort());
@@ -201,14 +226,16 @@ public final class KeyCodec {
     return RecordKeys.getLong(key, HEAD_BYTES + PARTS_ID_BYTES);
   }
 
-  /** The ordered-index key for a user key; also the start of a scan from that key. */
+  /**
+   * Returns the ordered-index key for a user key, which is also the start of a scan from that key.
+   */
   public static byte[] ordered(ByteString userKey) {
     byte[] key = RecordKeys.allocate(ORDERED, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
 
-  /** The ordered-index key for a data record. */
+  /** Returns the ordered-index key for a data record. */
   static byte[] ordered(byte[] dataKey) {
     return ordered(userKey(dataKey));
   }
@@ -222,24 +249,24 @@ public final class KeyCodec {
     return UnsafeByteOperations.unsafeWrap(indexKey, AREA_BYTES, indexKey.length - AREA_BYTES);
   }
 
-  /** The key under which a record's entry of the expiry index waits. */
+  /** Returns the key under which a record's expiry is deferred. */
   public static byte[] deferred(byte[] recordKey) {
     return inArea(DEFERRED, recordKey);
   }
 
-  /** The key of a record's entry in the index of locks and decisions. */
+  /** Returns the key of a record's entry in the index of locks and decisions. */
   static byte[] unfinished(byte[] recordKey) {
     return inArea(UNFINISHED, recordKey);
   }
 
-  /** The key of a record's summary. */
+  /** Returns the key of a record's summary. */
   static byte[] summary(byte[] recordKey) {
     byte[] key = Arrays.copyOf(SUMMARIES, SUMMARIES.length + recordKey.length);
     System.arraycopy(recordKey, 0, key, SUMMARIES.length, recordKey.length);
     return key;
   }
 
-  /** The record that a key of {@link #summary} names. */
+  /** Extracts the record key from a key returned by {@link #summary}. */
   static byte[] summarized(byte[] summaryKey) {
     return Arrays.copyOfRange(summaryKey, SUMMARIES.length, summaryKey.length);
   }
@@ -250,7 +277,7 @@ public final class KeyCodec {
     return key;
   }
 
-  /** The record that a key of {@link #deferred} or {@link #unfinished} names. */
+  /** Extracts the record key from a key returned by {@link #deferred} or {@link #unfinished}. */
   public static byte[] recordOf(byte[] indexKey) {
     return Arrays.copyOfRange(indexKey, AREA_BYTES, indexKey.length);
   }

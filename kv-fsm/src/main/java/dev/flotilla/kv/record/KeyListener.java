@@ -2,11 +2,17 @@ package dev.flotilla.kv.record;
 
 import org.jspecify.annotations.Nullable;
 
-/** Is told of each change of a user's key, whatever its cause, before it is stored. */
+/**
+ * A listener that is notified before each change of a user key is stored, whatever the cause of the
+ * change.
+ */
 public interface KeyListener {
   /**
-   * @param key of the record
-   * @param before null = absent, and likewise {@code after}
+   * Called before a key's record is replaced.
+   *
+   * @param key the record's storage key
+   * @param before the old record, or null if the key was absent
+   * @param after the new record, or null if the key is being deleted
    */
   void replacing(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after);
 

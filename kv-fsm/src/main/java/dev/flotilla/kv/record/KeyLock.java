@@ -6,23 +6,27 @@ import dev.flotilla.proto.kv.v1.LockedKey;
 import dev.flotilla.proto.kv.v1.SlotLock;
 
 /**
- * The lock on one key, as a replica keeps it in memory.
+ * The in-memory form of a transaction's lock on one key.
  *
- * @param expiresAtMillis of the key's stored record; 0 = never
+ * @param lock the key's slot and the lock number, which is the slot's revision when the lock was
+ *     taken
+ * @param writes whether the lock has a pending write
+ * @param expiresAtMillis the expiry time of the key's stored record, or 0 if it never expires
  */
 public record KeyLock(
     ByteString key, Attempt attempt, SlotLock lock, boolean writes, long expiresAtMillis) {
 
-  /** Whether the key would have expired without its lock. */
+  /** Returns whether the key would have expired if it were not locked. */
   public boolean isDue(long nowMillis) {
     return expiresAtMillis != 0 && expiresAtMillis <= nowMillis;
   }
 
   /**
-   * Whether a read must wait. A key that is due may be neither absent, because the transaction may
-   * yet commit with its value, nor present.
+   * Returns whether a read must wait for this lock. A key past its expiry time always blocks: it
+   * cannot be reported as present, nor as absent, because the transaction may still commit with its
+   * value. Otherwise only a pending write blocks, unless the lock was taken after the read began.
    *
-   * @param met the first lock that the read has met; the number 0 if none
+   * @param met the first lock that the read encountered, or a lock with number 0 if there was none
    */
   public boolean blocksRead(SlotLock met, long nowMillis) {
     if (isDue(nowMillis)) {

@@ -8,9 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The locks that one attempt of a transaction has in one slot.
+ * The stored locks and pending writes that one attempt of a two-phase commit has in one slot. A
+ * pending write may include edits of the key's parts (sub-records, such as the pages of a
+ * collection).
  *
- * @param number the slot's revision after the Prepare, and that of the writes
+ * @param number the lock number: the slot's revision after the prepare step, which also becomes the
+ *     revision of the writes
  */
 public record LockRecord(long number, long preparedAtMillis, List<Entry> entries, byte[] bytes)
     implements RecordValue {
@@ -20,12 +23,15 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   private static final int REMOVAL = 3;
   private static final int EDITED_VALUE = 4;
 
-  /** A note, which the kind of the write follows. */
+  /** The tag of an optional note, which precedes the tag of the write. */
   private static final int NOTE = 5;
 
   /**
-   * @param expiresAtMillis of the key's stored record, which cannot change under the lock; 0 =
-   *     never
+   * The lock on one key.
+   *
+   * @param expiresAtMillis the expiry time of the key's stored record, which cannot change while it
+   *     is locked, or 0 if it never expires
+   * @param note an opaque payload that watchers receive if the transaction commits
    */
   public record Entry(ByteString key, long expiresAtMillis, PendingWrite write, ByteString note) {
 
@@ -90,7 +96,10 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     };
   }
 
-  /** The same locks with other deadlines, of the stored records and of the writes. */
+  /**
+   * Returns a copy for a restore, with the expiry times of the stored records and of the pending
+   * writes postponed.
+   */
   LockRecord withDeadlines(TtlShift shift) {
     List<Entry> shifted = new ArrayList<>(entries.size());
     for (Entry entry : entries) {

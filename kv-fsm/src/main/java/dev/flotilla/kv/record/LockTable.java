@@ -25,8 +25,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The locks and decisions of a group in memory, without the values of their writes. It is a
- * function of the stored records, so it also has those of slots that are moving in or out.
+ * The in-memory table of a group's transaction locks and commit decisions, without the values of
+ * pending writes. The table mirrors the stored records, so it includes slots that are migrating in
+ * or out.
+ *
+ * <p>Ordinary transactions have an entry for each locked key. Large transactions, which span
+ * several log entries, store their per-key locks as intents, and have only one header per slot in
+ * memory.
  */
 public final class LockTable {
   private static final Comparator<KeyLock> BY_KEY =
@@ -39,7 +44,7 @@ public final class LockTable {
               ? Long.compare(one.preparedAtMillis, other.preparedAtMillis)
               : compareKeys(one.recordKey, other.recordKey);
 
-  /** What is left of one {@link LockRecord} or {@link IntentHeader}. */
+  /** The in-memory metadata of one {@link LockRecord} or {@link IntentHeader}. */
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {
     public boolean isHeader() {
       return RecordKind.of(recordKey) == RecordKind.INTENT_HEADER;
@@ -49,15 +54,21 @@ public final class LockTable {
   private final BitSet lockedSlots = new BitSet();
 
   /**
-   * The locks on each key, the oldest first. The pages of a move may bring a key's new lock before
-   * they delete its old one.
+   * The locks on each key, oldest first. A key can have several, because a slot migration may
+   * import its new lock before deleting the old one.
    */
   private final Map<ByteString, List<KeyLock>> keys = new HashMap<>();
 
-  /** Only kept while listings need it, because it costs a twelfth of a transaction. */
+  /**
+   * The locks in key order, or null. The set is maintained only while key listings use it, because
+   * it accounts for a twelfth of a transaction's cost.
+   */
   private @Nullable NavigableSet<KeyLock> ordered;
 
-  /** Keeping the order through so many more changes costs as much as building it again. */
+  /**
+   * The number of further changes after which maintaining the sorted set costs as much as
+   * rebuilding it.
+   */
   private int changesToKeepOrder;
 
   private int lockedKeys;
@@ -78,7 +89,7 @@ public final class LockTable {
     return intents;
   }
 
-  /** Reads the records that their index names. */
+  /** Rebuilds the table from the stored index of locks and decisions. */
   public void load() {
     intents.clear();
     lockedSlots.clear();
@@ -197,7 +208,10 @@ public final class LockTable {
     }
   }
 
-  /** The key's lock, or null. In a slot without locks it only tests a bit. */
+  /**
+   * Returns the key's lock, or null if there is none. In a slot without locks, this costs only a
+   * bit test.
+   */
   public @Nullable KeyLock on(int slot, ByteString key) {
     if (!lockedSlots.get(slot)) {
       return null;
@@ -210,7 +224,7 @@ public final class LockTable {
     return keys.containsKey(key);
   }
 
-  /** Whether a lock keeps the key from expiring. */
+  /** Returns whether a lock keeps the key from expiring. */
   boolean isLocked(byte[] dataKey) {
     int slot = KeyCodec.slotOf(dataKey);
     return lockedSlots.get(slot)
@@ -218,7 +232,7 @@ public final class LockTable {
             || intents.suspendsExpiry(slot, KeyCodec.userKey(dataKey)));
   }
 
-  /** The ordinary locks on this key and all later ones, in the order of their keys. */
+  /** Returns the ordinary locks on the given key and all greater keys, in key order. */
   public Collection<KeyLock> from(ByteString key) {
     if (ordered == null) {
       ordered = new TreeSet<>(BY_KEY);
@@ -232,12 +246,12 @@ public final class LockTable {
     return new KeyLock(key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), false, 0);
   }
 
-  /** By the keys of their records. Do not change it. */
+  /** Returns the lock records and headers by record key. The caller must not modify the map. */
   public NavigableMap<byte[], Locks> locks() {
     return locks;
   }
 
-  /** By the keys of their records. Do not change it. */
+  /** Returns the commit decisions by record key. The caller must not modify the map. */
   public NavigableMap<byte[], DecisionRecord> decisions() {
     return decisions;
   }
@@ -246,7 +260,7 @@ public final class LockTable {
     return lockedKeys + intents.count();
   }
 
-  /** The keys that are locked in memory, which excludes those of large transactions. */
+  /** Returns the number of keys locked by ordinary transactions. */
   public int ordinaryLocks() {
     return lockedKeys;
   }
@@ -255,7 +269,7 @@ public final class LockTable {
     return keyBytes;
   }
 
-  /** When the oldest lock in these slots was taken; 0 if they have none. */
+  /** Returns when the oldest lock in the given slots was taken, or 0 if there is none. */
   public long oldestMillis(IntPredicate slots) {
     for (Locks held : byAge) {
       if (slots.test(held.lock.getSlot())) {

@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What an edit makes of a part, and how a lock stores edits. */
+/**
+ * Applies edits to parts (sub-records of a key, such as the pages of a collection), and encodes the
+ * edits for a transaction's lock record. An edit deletes a part, replaces it, or splices byte
+ * ranges in it.
+ */
 public final class PartEdits {
   private static final int DELETE = 0;
   private static final int CONTENT = 1;
@@ -19,7 +23,7 @@ public final class PartEdits {
 
   private PartEdits() {}
 
-  /** Whether each splice of an edit lies within the part, and after the one before it. */
+  /** Returns whether the splices are within the part's bounds, ascending and non-overlapping. */
   public static boolean fit(List<Splice> splices, int partBytes) {
     long end = 0;
     for (Splice splice : splices) {
@@ -33,9 +37,10 @@ public final class PartEdits {
   }
 
   /**
-   * The part after an edit; null if it is deleted.
+   * Returns the part's content after an edit, or null if the edit deletes the part.
    *
-   * @param before is read only for splices, which must {@link #fit} it
+   * @param before the old content, which is needed only for splices. These must satisfy {@link
+   *     #fit}
    */
   public static @Nullable ByteString apply(PartEdit edit, @Nullable ByteString before) {
     if (edit.getSplicesCount() == 0) {

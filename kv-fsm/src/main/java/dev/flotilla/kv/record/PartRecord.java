@@ -5,7 +5,10 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
-/** One part of a typed key. */
+/**
+ * The stored form of a part: a numbered sub-record of a Redis collection's key, such as a page of
+ * its B+tree.
+ */
 public record PartRecord(byte[] bytes) implements RecordValue {
   public static PartRecord of(ByteString content) {
     RecordWriter writer = new RecordWriter(1 + content.size()).writeByte(RecordFormat.VERSION);

@@ -12,14 +12,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of typed keys. Dropping all parts of a key writes one record, however many they are.
- * The expiry sweep then deletes some of them with each log entry.
+ * Stores parts, the numbered sub-records of a Redis collection's key, such as the pages of its
+ * B+tree. Dropping all parts of a key writes a single garbage record, however many parts there are.
+ * The expiry sweep then deletes a limited number of them with each log entry.
  */
 public final class PartStore {
-  /** The parts that the sweep deletes per log entry, of all keys together. */
+  /** The maximum number of parts that the sweep deletes per log entry, across all keys. */
   private static final int SWEEP_PARTS = 256;
 
-  /** The sweep must read a part to take it out of the digest. */
+  /**
+   * The sweep's byte limit per log entry. A part must be read in order to subtract it from the
+   * state digest.
+   */
   private static final int SWEEP_BYTES = 4 << 20;
 
   private final ReplicatedState state;
@@ -32,7 +36,7 @@ public final class PartStore {
     this.records = records;
   }
 
-  /** Null if there is no such part. */
+  /** Returns a part's content, or null if the part does not exist. */
   public @Nullable ByteString get(int slot, PartsId id, long number) {
     PartRecord part = stored(KeyCodec.part(slot, id, number));
     return part == null ? null : part.content();
@@ -43,9 +47,7 @@ public final class PartStore {
     return bytes == null ? null : PartRecord.parse(bytes);
   }
 
-  /**
-   * @param edits were found valid for the parts as they are now
-   */
+  /** Applies edits, which must have been validated against the current parts. */
   public void edit(int slot, PartsId id, List<PartEdit> edits) {
     for (PartEdit edit : edits) {
       byte[] key = KeyCodec.part(slot, id, edit.getNumber());
@@ -57,7 +59,10 @@ public final class PartStore {
     }
   }
 
-  /** The parts from a number on: at least one if there is any, and about a step's worth at most. */
+  /**
+   * Returns up to {@code limit} parts, starting at the number {@code from}. Their total size is
+   * limited to {@code TxnLimits.LARGE_STEP_BYTES}, except that the first part is always returned.
+   */
   public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
     List<StoredPart> found = new ArrayList<>();
     long[] bytes = {0};
@@ -84,8 +89,8 @@ public final class PartStore {
   }
 
   /**
-   * Moves a staged part over the one with its number; an empty part deletes that. Returns the size
-   * of both.
+   * Replaces a target part with the part of the same number that a transaction has staged. An empty
+   * staged part deletes the target part. Returns the combined size of both parts.
    */
   public int move(int slot, PartsId staged, PartsId target, StoredPart part) {
     PartRecord record = PartRecord.of(part.getContent());
@@ -96,7 +101,7 @@ public final class PartStore {
     return record.valueBytes() + (before == null ? 0 : before.valueBytes());
   }
 
-  /** Leaves these parts to the sweep. */
+  /** Schedules the parts for deletion by the sweep. */
   public void drop(int slot, PartsId id) {
     records.replace(KeyCodec.garbage(slot, id), null, dueNow(0));
   }
@@ -105,15 +110,15 @@ public final class PartStore {
     return new GarbageRecord(Math.max(1, state.clockMillis()), nextPart);
   }
 
-  /** Call before the sweep of each log entry. */
+  /** Resets the sweep's budget. Must be called before the sweep of each log entry. */
   public void beginSweep() {
     partsLeft = SWEEP_PARTS;
     bytesLeft = SWEEP_BYTES;
   }
 
   /**
-   * Deletes as many parts as this log entry still may. The rest goes behind all else that is due,
-   * so that a large collection delays no expiry.
+   * Deletes as many parts as the current log entry's budget allows. The remainder is queued behind
+   * all other expired records, so that a large collection does not delay their removal.
    */
   void sweep(byte[] garbageKey) {
     if (isSpent()) {

@@ -5,15 +5,18 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What a transaction does to one key, all its operations taken together. */
+/**
+ * The combined effect of all of a transaction's operations on one key, which a lock holds until the
+ * transaction commits.
+ */
 public sealed interface PendingWrite {
   PendingWrite NONE = new None();
   PendingWrite REMOVAL = new Removal();
 
   /**
-   * The key's record after the write.
+   * Returns the key's record after the write, or null if the key is then absent.
    *
-   * @param revision the one that the transaction has in the key's slot
+   * @param revision the transaction's revision in the key's slot
    */
   @Nullable DataRecord applyTo(@Nullable DataRecord stored, long revision);
 
@@ -26,8 +29,11 @@ public sealed interface PendingWrite {
   }
 
   /**
-   * @param edits of the record's parts. They are applied when the write is stored, so that a lock
-   *     is no larger than its command
+   * The transaction writes a new value.
+   *
+   * @param edits the edits of the key's parts (sub-records, such as the pages of a collection).
+   *     They are applied only when the write is stored, so that a lock is no larger than its
+   *     command
    */
   record Value(DataRecord record, List<PartEdit> edits) implements PendingWrite {
     @Override
@@ -36,7 +42,10 @@ public sealed interface PendingWrite {
     }
   }
 
-  /** It holds no copy of the value, so that a lock is no larger than its command. */
+  /**
+   * The transaction changes only the expiry time. The value is not copied, so that a lock is no
+   * larger than its command.
+   */
   record Expiry(long expiresAtMillis) implements PendingWrite {
     @Override
     public DataRecord applyTo(@Nullable DataRecord stored, long revision) {

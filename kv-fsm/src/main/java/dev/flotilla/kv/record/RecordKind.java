@@ -6,7 +6,7 @@ import dev.flotilla.kv.state.Session;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of record in a slot, and how each is counted, indexed and expired. */
+/** The kinds of record that are stored in a slot, and how each is counted, indexed and expired. */
 public enum RecordKind {
   SLOT_REVISION(0x00) {
     @Override
@@ -20,6 +20,7 @@ public enum RecordKind {
     }
   },
 
+  /** A client's recent responses, which deduplicate retries. */
   SESSION(0x10) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -37,6 +38,7 @@ public enum RecordKind {
     }
   },
 
+  /** A user key and its value. */
   DATA(0x20) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -69,11 +71,14 @@ public enum RecordKind {
       return DataRecord.parse(bytes).withDeadline(new TtlShift(oldClockMillis, ttlShiftMillis));
     }
 
-    /** Reads already treat an expired key as absent, so no revision changes. */
+    /**
+     * Deletes an expired key. No revision changes, because reads already treat the key as absent.
+     */
     @Override
     void expire(ExpiryIndex.Due due, RecordStore store) {
       if (store.locks().isLocked(due.recordKey())) {
-        store.expiry().remove(due.atMillis(), due.recordKey()); // the lock's end puts it back
+        // Releasing the lock reinserts the entry.
+        store.expiry().remove(due.atMillis(), due.recordKey());
         return;
       }
       DataRecord stored = store.data(due.recordKey());
@@ -85,6 +90,7 @@ public enum RecordKind {
     }
   },
 
+  /** The locks and pending writes of a prepared two-phase commit. */
   LOCKS(0x30) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -102,7 +108,10 @@ public enum RecordKind {
       table.replaceLocks(key, (LockRecord) before, (LockRecord) after);
     }
 
-    /** The transaction takes effect in another group, and this one learns of that only later. */
+    /**
+     * Reports pending writes as soon as they are locked, because the transaction commits in another
+     * group and this group finds out only later.
+     */
     @Override
     void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
       if (after instanceof LockRecord locks) {
@@ -120,6 +129,7 @@ public enum RecordKind {
     }
   },
 
+  /** A lock on one key, with its pending write, of a transaction too large for one log entry. */
   INTENT(0x31) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -145,6 +155,7 @@ public enum RecordKind {
     }
   },
 
+  /** The metadata of one transaction's intents in the slot. */
   INTENT_HEADER(0x32) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -163,6 +174,7 @@ public enum RecordKind {
     }
   },
 
+  /** The commit record of a two-phase commit. */
   DECISION(0x40) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -181,6 +193,7 @@ public enum RecordKind {
     }
   },
 
+  /** The record that keeps aborted transaction attempts from committing. */
   FENCE(0x41) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -188,6 +201,7 @@ public enum RecordKind {
     }
   },
 
+  /** A sub-record of a key, such as a page of a collection's B+tree. */
   PART(0x50) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -200,6 +214,7 @@ public enum RecordKind {
     }
   },
 
+  /** A marker that schedules unreferenced parts for deletion. */
   GARBAGE(0x51) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -220,7 +235,7 @@ public enum RecordKind {
     }
   }
 
-  /** The byte of a key that follows the slot. */
+  /** The type byte, which follows the slot in a record's key. */
   final int type;
 
   RecordKind(int type) {
@@ -228,8 +243,9 @@ public enum RecordKind {
   }
 
   /**
-   * @param key of a record in a slot
-   * @throws IllegalStateException when its type is unknown
+   * Returns the kind of the slot record with the given key.
+   *
+   * @throws IllegalStateException if the type byte is unknown
    */
   public static RecordKind of(byte[] key) {
     RecordKind kind = BY_TYPE[KeyCodec.typeOf(key)];
@@ -241,17 +257,20 @@ public enum RecordKind {
 
   public abstract RecordValue parse(byte[] bytes);
 
-  /** What one record adds to the group's number of keys. */
+  /** Returns how much one record adds to the group's key count. */
   public int countedKeys() {
     return 0;
   }
 
-  /** What the record adds to the group's size of keys and values. */
+  /** Returns how much the record adds to the group's total size of keys and values. */
   public long countedBytes(byte[] key, RecordValue value) {
     return 0;
   }
 
-  /** The key of the record's entry in an index other than that of expiry; null if it has none. */
+  /**
+   * Returns the key of the record's entry in an index other than the expiry index, or null if it
+   * has none.
+   */
   byte @Nullable [] indexKey(byte[] key, RecordValue value) {
     return null;
   }
@@ -271,27 +290,39 @@ public enum RecordKind {
     }
   }
 
-  /** Keeps the table in step with a record that is replaced; null = absent. */
+  /**
+   * Updates the lock table when a record is replaced. A null value means that the record is absent.
+   */
   void track(
       byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {}
 
-  /** Names the users' keys that the replacement of a record changes; null = it is deleted. */
+  /**
+   * Reports the user keys that are affected by replacing a record. {@code after} is null for a
+   * delete.
+   */
   void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 
-  /** Whether such a record and its index entry usually last only for one two-phase commit. */
+  /**
+   * Returns whether such a record and its index entry usually exist only during one two-phase
+   * commit.
+   */
   final boolean isShortLived() {
     return this == LOCKS || this == DECISION;
   }
 
-  /** Whether a replica remembers such records, and so must learn when a move replaces one. */
+  /**
+   * Returns whether replicas cache information about such records, which a slot migration must
+   * invalidate when it replaces one.
+   */
   public boolean isCached() {
     return false;
   }
 
   /**
-   * The value in a restored group.
+   * Returns the record's value for a group that is restored from a backup.
    *
-   * @param ttlShiftMillis postpones the deadlines of keys that were live at {@code oldClockMillis}
+   * @param ttlShiftMillis the time added to the expiry of keys that were live at {@code
+   *     oldClockMillis}
    */
   public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
     return parse(bytes);
@@ -302,6 +333,6 @@ public enum RecordKind {
     throw new IllegalStateException("the expiry index names an unknown record");
   }
 
-  /** A value that holds nothing of a user's. */
+  /** The value of an internal record, which contains no user data. */
   private record Bookkeeping(byte[] bytes, long expiresAtMillis) implements RecordValue {}
 }

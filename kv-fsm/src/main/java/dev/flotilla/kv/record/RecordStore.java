@@ -10,12 +10,20 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces and expires records of any kind, and keeps the counts and indexes in step with them. */
+/**
+ * Reads, replaces and expires the records of a group's slots, and keeps the counters and indexes
+ * consistent with them. Besides user keys, the records include parts (sub-records of a key, such as
+ * the pages of a collection), client sessions, transaction locks, and intents (the per-key locks of
+ * large transactions).
+ */
 public final class RecordStore {
-  /** Hears of all that can change what a read of a user's key returns. */
+  /** A listener for every change that can affect the result of reading a user key. */
   public interface KeyChanges {
     /**
-     * @param changeRevision that the key has or, under a lock, will have; 0 = it is gone
+     * Called when a key changes or is locked for a write.
+     *
+     * @param changeRevision the revision of the change or of the pending write, or 0 if the key was
+     *     removed
      */
     void changed(ByteString key, long changeRevision);
   }
@@ -33,7 +41,10 @@ public final class RecordStore {
   private final KeyChanges changes;
 
   /**
-   * @param onExpired gets the record of each user's key that expires
+   * Creates a store.
+   *
+   * @param summaries the index that holds the metadata of large records
+   * @param onExpired receives the record of each user key that expires
    */
   public RecordStore(
       ReplicatedState state,
@@ -55,7 +66,10 @@ public final class RecordStore {
     parts = new PartStore(state, this);
   }
 
-  /** The record of a user's key, even if it has expired. A large value is read on demand. */
+  /**
+   * Returns a user key's record, even if it has expired, or null if there is none. A large value is
+   * loaded lazily.
+   */
   public @Nullable DataRecord data(byte[] key) {
     DataRecord summary = summaries.find(key);
     if (summary != null) {
@@ -65,13 +79,16 @@ public final class RecordStore {
     return bytes == null ? null : DataRecord.parse(bytes);
   }
 
-  /** An attempt's locks in a slot, with their writes; null if it has none. */
+  /**
+   * Returns a transaction attempt's locks and pending writes in a slot, or null if there are none.
+   */
   public @Nullable LockRecord lockRecord(byte[] key) {
     return locks.locks().containsKey(key)
         ? LockRecord.parse(Objects.requireNonNull(state.get(key)))
         : null;
   }
 
+  /** Returns the slot's fence, which keeps aborted transaction attempts from committing. */
   public FenceRecord fence(int slot) {
     byte[] bytes = state.get(KeyCodec.fence(slot));
     return bytes == null ? FenceRecord.NONE : FenceRecord.parse(bytes);
@@ -93,11 +110,11 @@ public final class RecordStore {
   }
 
   /**
-   * Replaces a record, without an event.
+   * Replaces a record without notifying watchers.
    *
-   * @param before the current value, null when absent
-   * @param after null to delete
-   * @return the change of the digest
+   * @param before the current value, or null if the record is absent
+   * @param after the new value, or null to delete the record
+   * @return the change of the state digest
    */
   public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);
@@ -145,7 +162,10 @@ public final class RecordStore {
     }
   }
 
-  /** Stores the header of an attempt's intents in a slot; null deletes it. */
+  /**
+   * Stores the header that describes an attempt's intents in a slot, or deletes it if {@code
+   * header} is null.
+   */
   public void setHeader(int slot, Attempt attempt, @Nullable IntentHeader header) {
     IntentHeader before = intents().header(slot, attempt);
     if (!Objects.equals(before, header)) {

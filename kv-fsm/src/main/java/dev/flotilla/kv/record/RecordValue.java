@@ -2,21 +2,21 @@ package dev.flotilla.kv.record;
 
 import dev.flotilla.kv.state.RecordHash;
 
-/** The value of a record, as {@link RecordKind#parse} has read it. */
+/** The decoded value of a stored record, as returned by {@link RecordKind#parse}. */
 public interface RecordValue {
-  /** As it is stored. */
+  /** Returns the stored encoding. */
   byte[] bytes();
 
   default RecordHash hash() {
     return RecordHash.of(bytes());
   }
 
-  /** The time of its entry in the expiry index; 0 = it has none. */
+  /** Returns the time of the record's entry in the expiry index, or 0 if it has none. */
   default long expiresAtMillis() {
     return 0;
   }
 
-  /** The size of the user's value in it. */
+  /** Returns the size of the user data in the record. */
   default int valueBytes() {
     return 0;
   }

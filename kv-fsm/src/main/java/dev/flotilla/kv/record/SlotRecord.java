@@ -10,16 +10,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of a slot as it is stored, of any {@link RecordKind}. A page of a move is a sequence of
- * {@code keyLength key present(1) [valueLength value]}.
+ * The raw key and value of a slot's record of any {@link RecordKind}. A slot migration transfers
+ * records in pages, each a sequence of {@code keyLength key present(1) [valueLength value]}.
  *
- * @param value null for a deleted record
+ * @param value the stored value, or null for a deleted record
  */
 public record SlotRecord(byte[] key, byte @Nullable [] value) {
-  /** Upper limit of what a page adds to each record. */
+  /** An upper bound of the framing overhead per record in a page. */
   private static final int FRAME_BYTES = 8;
 
-  /** An upper limit of its size in a page. */
+  /** Returns an upper bound of the record's size in a page. */
   public int bytes() {
     return FRAME_BYTES + key.length + (value == null ? 0 : value.length);
   }
@@ -28,12 +28,12 @@ public record SlotRecord(byte[] key, byte @Nullable [] value) {
     return StateDigest.change(key, null, value);
   }
 
-  /** The time of its entry in the expiry index; 0 = it has none. */
+  /** Returns the time of the record's entry in the expiry index, or 0 if it has none. */
   public long indexedAtMillis() {
     return value == null ? 0 : RecordKind.of(key).parse(value).expiresAtMillis();
   }
 
-  /** It is exact, so that a page need not be copied once more. */
+  /** Returns the exact encoded size, so that a page's buffer need not be resized or copied. */
   private int encodedBytes() {
     int ofValue = value == null ? 0 : RecordWriter.sizeOf(value.length) + value.length;
     return RecordWriter.sizeOf(key.length) + key.length + 1 + ofValue;

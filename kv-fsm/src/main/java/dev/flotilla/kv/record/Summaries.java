@@ -14,38 +14,40 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index of the large records of users' keys, with all that they hold but the value. It lets a
- * delete, an expiry or an overwrite take a record out of the digest without reading it.
+ * An index that stores a <i>summary</i> of each large user record: its metadata and hash, without
+ * the value. A delete, an expiry or an overwrite can then subtract the record from the state digest
+ * without reading it.
  *
- * <p>A record may lack its summary, and no result depends on one. So the index needs no level, and
- * is no part of the state hash. Releases before 0.5 ignore it, and may change the records behind
- * its back. Each commit therefore notes the digest for which the summaries hold. A replica that
- * finds another digest begins a new <i>generation</i>, and ignores the summaries of earlier ones.
+ * <p>A summary may be missing, and no result depends on one. The index therefore needs no
+ * cluster-wide format upgrade, and is not part of the state hash. Releases before 0.5 ignore the
+ * index, and may change records without updating it. Each commit therefore stores the digest for
+ * which the summaries are valid. A replica that loads a state with a different digest starts a new
+ * <i>generation</i> of summaries, and ignores those of earlier generations.
  */
 public final class Summaries {
   /**
-   * A smaller value costs little more to read than its summary, and may have a {@link FieldExpiry},
-   * which a summary lacks.
+   * The minimum size of a summarized value. A smaller value costs little more to read than its
+   * summary, and may have a {@link FieldExpiry} header, which a summary lacks.
    */
   private static final int MIN_VALUE_BYTES = FieldExpiry.ROOT_LIMIT_BYTES;
 
   private final ReplicatedState state;
 
   /**
-   * Spare most reads the search for a summary: the slots that were searched, and those with one.
+   * The slots that have been checked for summaries. Caching the result saves most reads a lookup.
    */
   private final BitSet searchedSlots = new BitSet();
 
   private final BitSet usedSlots = new BitSet();
 
-  /** 0 until the first summary is written. */
+  /** The current generation, or 0 until the first summary is written. */
   private long generation;
 
   public Summaries(ReplicatedState state) {
     this.state = state;
   }
 
-  /** Call it after the state was loaded. */
+  /** Determines the current generation. Must be called after loading the state. */
   public void load() {
     searchedSlots.clear();
     usedSlots.clear();
@@ -57,14 +59,17 @@ public final class Summaries {
     }
   }
 
-  /** Call it for each commit, once the digest is final. */
+  /**
+   * Stores the digest for which the summaries are valid. Must be called in each commit, once the
+   * digest is final.
+   */
   public void seal() {
     if (generation != 0) {
       state.staged().put(KeyCodec.SUMMARIES_SEAL, begin().writeFixedLong(state.digest()).toArray());
     }
   }
 
-  /** The record with this key, with its value unread; null if it has no summary. */
+  /** Returns the record with a lazily loaded value, or null if it has no valid summary. */
   @Nullable DataRecord find(byte[] key) {
     byte[] summary = mayHave(KeyCodec.slotOf(key)) ? state.get(KeyCodec.summary(key)) : null;
     if (summary == null) {
@@ -78,7 +83,7 @@ public final class Summaries {
     return DataRecord.parse(reader.readRest(), new UnreadRecord(hash, () -> state.get(key)));
   }
 
-  /** Those of the records' keys that have no summary. */
+  /** Returns those of the given record keys that have no summary. */
   public List<byte[]> without(List<byte[]> keys) {
     return generation == 0 ? keys : keys.stream().filter(key -> find(key) == null).toList();
   }
@@ -97,7 +102,10 @@ public final class Summaries {
     return usedSlots.get(slot);
   }
 
-  /** Follows a record of any kind that is replaced; null = absent. */
+  /**
+   * Updates the index when a record of any kind is replaced. A null value means that the record is
+   * absent.
+   */
   void replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     if (isLarge(before)) {
       state.staged().delete(KeyCodec.summary(key));
@@ -105,7 +113,10 @@ public final class Summaries {
     add(key, after, state.staged()::put);
   }
 
-  /** Gives the sink the key and the value of the record's summary, if it gets one. */
+  /**
+   * Passes the key and value of the record's summary to the sink, if the record is large enough to
+   * have one.
+   */
   public void add(byte[] key, @Nullable RecordValue value, BiConsumer<byte[], byte[]> sink) {
     if (value instanceof DataRecord record && isLarge(record)) {
       generation = Math.max(1, generation);
@@ -131,7 +142,7 @@ public final class Summaries {
     return new RecordWriter(48).writeByte(RecordFormat.VERSION).writeNumber(generation);
   }
 
-  /** How many summaries differ from their records. Slow. */
+  /** Returns the number of summaries that differ from their records. Slow. */
   public long countWrong() {
     List<byte[]> keys = new ArrayList<>();
     state.scanArea(

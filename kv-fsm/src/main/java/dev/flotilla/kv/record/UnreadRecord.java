@@ -4,7 +4,10 @@ import dev.flotilla.kv.state.RecordHash;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A large record, which is read when its value is first needed. */
+/**
+ * A large record whose hash and size are known from a separately stored summary, and whose bytes
+ * are loaded on first use.
+ */
 final class UnreadRecord {
   private final RecordHash hash;
   private final Supplier<byte @Nullable []> read;

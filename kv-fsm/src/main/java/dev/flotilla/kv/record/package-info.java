@@ -1,12 +1,15 @@
 /**
- * The records of slots. {@link dev.flotilla.kv.record.RecordFormat} defines their bytes, and {@link
- * dev.flotilla.kv.record.RecordKind} says for each kind how it is counted, indexed and expired.
- * Commands, moves, restores and the audit ask the kind, and never test which one it is.
+ * The storage layout of a key-value group: the records of each slot and their secondary indexes.
+ * {@link dev.flotilla.kv.record.RecordFormat} defines the encoding, and {@link
+ * dev.flotilla.kv.record.RecordKind} defines how each kind of record is counted, indexed and
+ * expired. Commands, slot migrations, restores and the consistency audit delegate to the kind
+ * instead of branching on it.
  *
- * <p>A key is a string or has a <i>type</i>, such as a hash, whose value a node does not interpret.
- * A typed key may have numbered <i>parts</i>, which only transactions read and edit. Each edit
- * comes with a new value of the key, so the key's change revision and its lock cover all parts. The
- * parts lie in the key's slot, so moves and backups carry them.
+ * <p>A key is either a string or a Redis collection, such as a hash, whose value is opaque to a
+ * node. A collection may have numbered <i>parts</i> (sub-records, such as the pages of its B+tree),
+ * which only transactions read and edit. Each edit also writes a new value for the key, so the
+ * revision of the key's last change and the key's lock cover all parts. The parts are stored in the
+ * key's slot, so slot migrations and backups include them.
  */
 @NullMarked
 package dev.flotilla.kv.record;

@@ -14,25 +14,32 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * A state machine over an engine. Subclasses execute commands and queries and sweep expired
- * records.
+ * The base class of Raft state machines that keep their state in a storage engine. Subclasses
+ * execute commands and queries, and sweep (remove) expired records. The leader drives expiry by
+ * proposing ticks, which are commands that only advance the replicated clock.
  *
- * <p>Batches differ between replicas, so no effect may depend on them: periodic work such as the
- * sweep runs once per entry.
+ * <p>Replicas group log entries into different apply batches, so no effect may depend on batch
+ * boundaries. Periodic work such as the sweep therefore runs once per entry.
  */
 public abstract class EngineStateMachine<S extends ReplicatedState> implements StateMachine {
-  /** Limit of index entries processed per log entry. */
+  /** The maximum number of expired records swept per log entry. */
   private static final int SWEEP_LIMIT = 256;
 
-  /** The limit for a node's own entry with background expiry. Clients wait for one such sweep. */
+  /**
+   * The sweep limit for an entry that a node proposed, if background expiry is enabled. Clients may
+   * have to wait for one such sweep.
+   */
   private static final int BACKGROUND_SWEEP_LIMIT = 64;
 
-  /** With background expiry, this limit for a client's entry keeps single expiries prompt. */
+  /**
+   * The sweep limit for a client's entry, if background expiry is enabled. The limit suffices to
+   * remove isolated expired records promptly.
+   */
   private static final int CLIENT_SWEEP_LIMIT = 8;
 
   /**
-   * Shortest interval at which expiry wakes an idle group. Between two wakes an expired record may
-   * still be stored.
+   * The minimum interval between expiry ticks in an idle group. An expired record may remain stored
+   * until the next tick.
    */
   private static final long WAKE_STEP_MILLIS = 100;
 
@@ -40,7 +47,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private final S state;
   private final ExpiryIndex expiry;
 
-  /** A lower bound of the position after a restart. */
+  /** The last position known to be flushed. A restart resumes at or after this position. */
   private volatile AppliedPosition durable;
 
   private boolean failed;
@@ -54,7 +61,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
       state = load.apply(engine);
       expiry = new ExpiryIndex(state.staged());
     } catch (RuntimeException e) {
-      // No other object closes the engine, and its folder must be free for the next attempt.
+      // No other object closes the engine, and its directory must be unlocked for the next attempt.
       engine.close();
       throw e;
     }
@@ -73,19 +80,23 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     return expiry;
   }
 
-  /** The records that these entries will probably read. It affects no result. */
+  /**
+   * Returns the keys of the records that the entries will probably read, for prefetching. The hint
+   * affects no result.
+   */
   protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
     return List.of();
   }
 
-  /** Called after the entry's stamp has advanced the clock, before the sweep. */
+  /** Called after the entry's timestamp has advanced the clock, before the sweep. */
   protected void begin(CommittedEntry entry) {}
 
   /**
-   * Returns whether ticks remove most expired records. Each removal may read the disk, so after a
-   * mass expiry, a full sweep in every client's entry would stall the group until all records are
-   * gone. A client's entry then removes only a few records, plus up to twice as many as it adds, so
-   * that writers cannot outrun the sweep. The answer must follow from the replicated state.
+   * Returns whether ticks, rather than clients' entries, remove most expired records. Each removal
+   * may read the disk, so after a mass expiry, a full sweep in every client's entry would stall the
+   * group until all records are gone. With background expiry, a client's entry removes only a few
+   * records, plus up to twice as many as it adds, so that writers cannot outpace the sweep. The
+   * result must depend only on the replicated state.
    */
   protected boolean hasBackgroundExpiry() {
     return false;
@@ -95,14 +106,15 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   protected abstract void sweep(ExpiryIndex.Due due);
 
   /**
-   * Executes a command. Never throws for any client input (H30). Throws for an own command that
-   * this version does not know, because a replica that skipped it would diverge.
+   * Executes a command. Never throws for any client input, because an exception stops the replica.
+   * Throws for a node's command that this version does not know, because a replica that skipped it
+   * would diverge.
    */
   protected abstract byte[] execute(byte[] command, boolean fromClient);
 
   protected abstract byte[] answer(byte[] query, long groupMillis);
 
-  /** Has the engine give back disk space, once the current apply is committed. */
+  /** Requests that the engine reclaim disk space once the current apply batch is committed. */
   protected final void reclaimSpace() {
     reclaimWanted = true;
   }
@@ -121,7 +133,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     if (entries.isEmpty()) {
       return List.of();
     }
-    failed = true; // until the batch is complete: half of it may be staged
+    // The flag stays set if the batch fails, because half of its changes may be buffered.
+    failed = true;
     engine.willRead(() -> likelyReads(entries));
     List<List<byte[]>> results = new ArrayList<>(entries.size());
     AppliedPosition position = state.applied();
@@ -225,7 +238,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     failed = false;
   }
 
-  /** What the engine takes and does; may be called from any thread. */
+  /** Returns the storage engine's statistics. May be called from any thread. */
   public final KvEngine.Usage engineUsage() {
     return engine.usage();
   }
@@ -241,10 +254,12 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   /**
-   * Schedules a command for the earliest expiry.
+   * Returns the tick that the leader should propose for the earliest expiry, and when to propose
+   * it.
    *
-   * @param tick builds the command from the applied index, or 0. Consecutive sweep commands must
-   *     differ, because an identical command is proposed again only after a delay
+   * @param tick builds the command from the applied index, or from 0 for a future expiry.
+   *     Consecutive ticks must differ, because an identical command is proposed again only after a
+   *     delay
    */
   protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick) {
     OptionalLong earliestMillis = expiry.earliestMillis();
@@ -266,8 +281,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   /**
-   * After an exception within an apply or install, the state in memory is inconsistent and must not
-   * be read (H30).
+   * Throws if an earlier apply or install has failed, because the in-memory state is then
+   * inconsistent and must not be read (H30 in docs/internals/hazards.md).
    */
   protected final void checkUsable() {
     if (failed) {

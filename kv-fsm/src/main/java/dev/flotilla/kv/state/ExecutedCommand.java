@@ -1,16 +1,19 @@
 package dev.flotilla.kv.state;
 
 /**
- * What a session stores of a command: the answer, and a 32-bit fingerprint of its content. The
- * fingerprint distinguishes a retry from a new command that reuses a sequence number, as when a
- * client restarts and counts from 1 again.
+ * The entry that a client's session stores for a command in order to deduplicate retries: the
+ * response, and a 32-bit fingerprint of the command. The fingerprint distinguishes a retry from a
+ * new command that reuses a sequence number, as when a client restarts and counts from 1 again.
  *
- * <p>After a collision the client gets an old answer and its command has no effect. That happens to
- * one in 4 billion reused numbers. The fingerprint does not resist deliberate collisions; client
- * ids are secret for that reason.
+ * <p>After a hash collision the client receives an old response, and its command has no effect.
+ * That happens for one in 4 billion reused numbers. The fingerprint does not resist deliberate
+ * collisions, which is why client ids are secret.
  */
 public record ExecutedCommand(int fingerprint, byte[] answer) {
-  /** Of commands of format 1, which had none. It matches every command. */
+  /**
+   * The fingerprint of commands migrated from storage format 1, which had no fingerprints. This
+   * value matches every command.
+   */
   public static final int NO_FINGERPRINT = 0;
 
   boolean matches(int other) {

@@ -5,17 +5,19 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Records ordered by expiry time. Derived from the records, so it is not part of the state hash.
+ * An index of records by expiry time. The index is derived from the records, so it is not part of
+ * the state hash.
  *
  * <p>A cached lower bound of the earliest entry avoids a read when nothing is due, and lets scans
- * skip the tombstones of swept entries.
+ * skip the tombstones of removed entries.
  */
 public final class ExpiryIndex {
   private static final byte[] EMPTY = new byte[0];
 
+  /** An index entry whose expiry time has been reached. */
   public record Due(long atMillis, byte[] recordKey) {}
 
-  /** Is called before an entry is added or removed. */
+  /** A listener that is called before an entry is added ({@code present} is true) or removed. */
   public interface Listener {
     void changing(byte[] indexKey, boolean present);
   }
@@ -45,7 +47,7 @@ public final class ExpiryIndex {
     floorExact = false;
   }
 
-  /** Counts the calls of {@link #add} in this process. */
+  /** Returns the number of calls of {@link #add} on this instance. */
   long additions() {
     return additions;
   }
@@ -70,7 +72,7 @@ public final class ExpiryIndex {
     }
   }
 
-  /** The earliest entries due at the given time, in order. */
+  /** Returns up to {@code limit} entries that have expired at the given time, earliest first. */
   public List<Due> due(long clockMillis, int limit) {
     if (clockMillis < floorMillis) {
       return List.of();

@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Parses messages of clients. */
+/** Parses protobuf messages from clients without copying their byte fields. */
 public final class Messages {
   private Messages() {}
 

@@ -26,14 +26,14 @@ public final class RecordKeys {
 
   private RecordKeys() {}
 
-  /** Key of a record that describes the whole group; type 0 is the header. */
+  /** Returns the key of a record that describes the whole group. Type 0 is the header. */
   public static byte[] group(int type) {
     byte[] key = allocate(GROUP, 1);
     key[2] = (byte) type;
     return key;
   }
 
-  /** Key of an entry in the expiry index. */
+  /** Returns the key of an entry in the expiry index. */
   public static byte[] expiry(long atMillis, byte[] recordKey) {
     byte[] key = allocate(EXPIRY, Long.BYTES + recordKey.length);
     putLong(key, 2, atMillis);
@@ -53,12 +53,12 @@ public final class RecordKeys {
     return (key[0] & 0xFF) << 8 | (key[1] & 0xFF);
   }
 
-  /** The first key after an area; null after the last one. */
+  /** Returns the exclusive upper bound of an area's keys, or null for the last area. */
   public static byte @Nullable [] afterArea(int area) {
     return area == GROUP ? null : allocate(area + 1, 0);
   }
 
-  /** A key that begins with the area and has room for more bytes. */
+  /** Allocates a key that begins with the area, followed by {@code moreBytes} zero bytes. */
   public static byte[] allocate(int area, int moreBytes) {
     byte[] key = new byte[2 + moreBytes];
     key[0] = (byte) (area >>> 8);

@@ -3,14 +3,14 @@ package dev.flotilla.kv.state;
 import java.util.Arrays;
 
 /**
- * Parses a record. A parse error is corruption that the storage checksums did not detect; it stops
- * the replica (H30).
+ * Decodes a stored record that {@link RecordWriter} has encoded. A parse error indicates corruption
+ * that the storage checksums did not detect, and the resulting exception stops the replica.
  */
 public final class RecordReader {
   private final byte[] bytes;
   private int position;
 
-  /** Reads bytes that are part of a record. */
+  /** Creates a reader for a fragment of a record, which has no version byte. */
   public RecordReader(byte[] bytes) {
     this.bytes = bytes;
   }
@@ -31,6 +31,7 @@ public final class RecordReader {
     return bytes[position++] & 0xFF;
   }
 
+  /** Reads a non-negative varint. */
   public long readNumber() {
     long value = 0;
     for (int shift = 0; shift < 63; shift += 7) {

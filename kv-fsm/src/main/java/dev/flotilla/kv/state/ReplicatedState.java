@@ -7,9 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state at one log position: the engine's records, staged changes on top of them, and the
- * values that every command needs in memory. Every change of a replicated record goes through
- * {@link #replace}, which updates the digest.
+ * The state of a state machine at one log position: the storage engine's records, the staged
+ * (buffered) changes on top of them, and the values that every command needs in memory. Every
+ * change of a replicated record goes through {@link #replace}, which updates the digest that is
+ * used to detect diverged replicas.
  */
 public abstract class ReplicatedState {
   private static final int VERSION = 1;
@@ -65,7 +66,7 @@ public abstract class ReplicatedState {
     load();
   }
 
-  /** Sets a savepoint for {@link #rollback}, valid until the next mark or commit. */
+  /** Sets a savepoint for {@link #rollback}, which is valid until the next savepoint or commit. */
   public void mark() {
     staged.mark();
     digestAtMark = digest;
@@ -73,7 +74,7 @@ public abstract class ReplicatedState {
     keyBytesAtMark = keyBytes;
   }
 
-  /** Undoes all changes since the mark. */
+  /** Undoes all changes since the savepoint. */
   public void rollback() {
     staged.rollback();
     digest = digestAtMark;
@@ -89,20 +90,26 @@ public abstract class ReplicatedState {
     return staged.get(key);
   }
 
-  /** Reads a session record. Must be called before a session is created. */
+  /**
+   * Reads a client's session record, or returns null if there is none. Must be called before a
+   * session is created.
+   */
   protected byte @Nullable [] session(byte[] key) {
     return get(key);
   }
 
-  /** Visits the records from a key (inclusive) to the end of its {@linkplain RecordKeys area}. */
+  /**
+   * Visits the records from a key (inclusive) to the end of its area, which comprises all keys with
+   * the same first two bytes.
+   */
   public final void scanArea(byte[] from, KvEngine.Visitor visitor) {
     staged.scanArea(from, null, visitor);
   }
 
   /**
-   * Visits the records in {@code [from, to)}, which must lie in one area.
+   * Visits the records in {@code [from, to)}, which must be within one area.
    *
-   * @param to null = the end of the area
+   * @param to the exclusive upper bound, or null for the end of the area
    */
   public final void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     staged.scanArea(from, to, visitor);
@@ -119,7 +126,7 @@ public abstract class ReplicatedState {
     return replaceHashed(key, before == null ? null : RecordHash.of(before), after);
   }
 
-  /** The same for a record that need not have been read. */
+  /** Like {@link #replace}, but needs only the hash and size of the old record. */
   public final long replaceHashed(
       byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
     long change = StateDigest.replacing(key, before, after);
@@ -140,8 +147,9 @@ public abstract class ReplicatedState {
   }
 
   /**
-   * Like {@link #replace}, for a record that usually ends before it reaches the disk. Its deletion
-   * does not count as freed space, which would cause needless flushes and compactions.
+   * Like {@link #replace}, for a record that is usually deleted before it reaches the disk. The
+   * deletion is not counted as freed space, because that would cause needless flushes and
+   * compactions.
    */
   public final long replaceShortLived(
       byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
@@ -159,12 +167,15 @@ public abstract class ReplicatedState {
   /** Called for every {@link #replace}. */
   protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {}
 
-  /** The sum of the hashes of all replicated records. */
+  /** Returns the sum of the hashes of all replicated records. */
   public final long digest() {
     return digest;
   }
 
-  /** Counts records that were written to the engine directly, which only a restore does. */
+  /**
+   * Updates the digest for records that were written directly to the engine, which only a restore
+   * does.
+   */
   public final void addToDigest(long change) {
     digest += change;
   }
@@ -183,7 +194,7 @@ public abstract class ReplicatedState {
     return keyBytes;
   }
 
-  /** Advances the replicated clock to the leader's timestamp. It never goes back (H57). */
+  /** Advances the replicated clock to the leader's timestamp. The clock never moves backwards. */
   public final void advanceClock(long stampMillis) {
     clockMillis = Math.max(clockMillis, Math.min(stampMillis, MAX_CLOCK_MILLIS));
   }
@@ -197,8 +208,9 @@ public abstract class ReplicatedState {
   }
 
   /**
-   * Writes the staged changes together with their log position in one batch (H36). The position in
-   * memory advances only after the engine accepted the batch (H9).
+   * Writes the staged changes and their log position in one atomic batch. The in-memory position
+   * advances only after the engine has accepted the batch (H36 and H9 in
+   * docs/internals/hazards.md).
    */
   public final void commit(AppliedPosition position) {
     beforeCommit.forEach(Runnable::run);
@@ -226,16 +238,16 @@ public abstract class ReplicatedState {
     beforeCommit.add(action);
   }
 
-  /** The hash of all replicated records, the clock and the group's own record. */
+  /** Returns the hash of all replicated records, the clock and the {@link #groupRecord}. */
   public final long stateHash() {
     return stateHash(digest);
   }
 
-  /** The state hash for a recomputed digest. */
+  /** Returns the state hash for a recomputed digest. */
   public final long stateHash(long recomputedDigest) {
     return StateDigest.ofState(recomputedDigest, clockMillis, groupRecord());
   }
 
-  /** The record of settings and counters that belong to no key. */
+  /** Returns the encoded group-wide settings and counters, which belong to no key. */
   protected abstract byte[] groupRecord();
 }

@@ -6,18 +6,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's session: the answers of its commands, as bytes (RIFL, SOSP'15; Raft thesis 6.3).
+ * A client's session, which stores the encoded responses to its commands by sequence number in
+ * order to deduplicate retries (RIFL, SOSP'15; Raft thesis, section 6.3).
  *
  * <p>Commands below {@code floor} are never executed again, which makes it safe to drop their
- * answers. The floor only rises: when the client acknowledges answers, when the window overflows,
- * and when the session retires.
+ * responses. The floor only rises: when the client acknowledges responses, when the window of
+ * stored responses overflows, and when an idle session is retired.
  */
 public final class Session {
   private static final int VERSION = 2;
 
   /**
-   * Size limit of the stored answers; the newest is always kept. Reached before the window limit
-   * only if answers contain keys and values.
+   * The size limit of the stored responses, although the newest is always kept. This limit is
+   * reached before the window overflows only if responses contain keys and values.
    */
   private static final int MAX_BYTES = 1 << 20;
 
@@ -45,7 +46,7 @@ public final class Session {
     return session;
   }
 
-  /** Reads {@link #indexedAtMillis()} from a record without decoding its answers. */
+  /** Reads {@link #indexedAtMillis()} from a record without decoding its responses. */
   public static long indexedAtMillis(byte[] record) {
     RecordReader reader = new RecordReader(record, VERSION);
     reader.readNumber();
@@ -73,7 +74,10 @@ public final class Session {
     return lastActiveMillis;
   }
 
-  /** The session's time in the expiry index, at or before the time it is due. */
+  /**
+   * Returns the time of the session's entry in the expiry index, which may be earlier than its
+   * actual expiry.
+   */
   public long indexedAtMillis() {
     return indexedAtMillis;
   }
@@ -82,7 +86,7 @@ public final class Session {
     indexedAtMillis = atMillis;
   }
 
-  /** Whether the answer was acknowledged or dropped. */
+  /** Returns whether the command's response has been acknowledged or dropped. */
   public boolean isOver(long seq) {
     return seq < floor;
   }
@@ -92,8 +96,9 @@ public final class Session {
   }
 
   /**
-   * Stores an answer. When the window overflows, the oldest answer is dropped and the floor rises
-   * above it. A client avoids this by acknowledging answers or by having fewer commands in flight.
+   * Stores a response. When the window overflows, the oldest response is dropped and the floor
+   * rises above it. A client avoids this by acknowledging responses or by having fewer commands in
+   * flight.
    */
   public void remember(long seq, byte[] answer, long ackedBelow, int window, long clockMillis) {
     lastActiveMillis = clockMillis;
@@ -105,8 +110,8 @@ public final class Session {
   }
 
   /**
-   * Drops the answers but keeps the highest number: earlier commands are refused, later ones are
-   * new.
+   * Drops the responses but keeps the highest sequence number, so that earlier commands are
+   * rejected and later ones are executed.
    */
   void retire() {
     if (!answers.isEmpty()) {

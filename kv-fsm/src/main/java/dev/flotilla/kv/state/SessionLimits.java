@@ -1,13 +1,19 @@
 package dev.flotilla.kv.state;
 
-/** How long sessions remember answers. Replicated, because replicas with other limits diverge. */
+/**
+ * The retention limits of client sessions, which store responses in order to deduplicate retries.
+ * The limits are replicated, because replicas with different limits would diverge.
+ */
 public interface SessionLimits {
-  /** Answers kept per session. */
+  /** Returns the maximum number of responses kept per session. */
   int sessionWindow();
 
-  /** How long answers are kept after a client's last command. */
+  /** Returns how long responses are kept after a client's last command. */
   long sessionTtlMillis();
 
-  /** How much longer old commands are recognised after that. */
+  /**
+   * Returns how long a session stays retired after its responses are dropped. A retired session
+   * still recognizes and rejects old commands.
+   */
   long sessionRetiredMillis();
 }

@@ -8,26 +8,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All sessions, which make commands exactly-once.
+ * The table of client sessions, which gives commands exactly-once semantics by storing their
+ * responses.
  *
- * <p>A session has three phases, determined by the replicated clock only (H57):
+ * <p>A session has three phases, which depend only on the replicated clock:
  *
  * <ul>
- *   <li><b>live</b>, until {@code sessionTtl} after the client's last new command: a duplicate
- *       command gets the stored answer;
- *   <li><b>retired</b>, for another {@code sessionRetired}: only the highest sequence number is
- *       kept. A command up to it is refused with SESSION_EXPIRED, since it may have been executed.
- *       One above it is new and makes the session live again.
- *   <li><b>forgotten</b>: the record is removed. A client must not retry a command after that, by
- *       default a week and an hour.
+ *   <li><b>Live</b>, until {@code sessionTtl} after the client's last new command. A duplicate
+ *       command receives the stored response.
+ *   <li><b>Retired</b>, for another {@code sessionRetired}. Only the highest sequence number is
+ *       kept. A command up to that number is rejected with SESSION_EXPIRED, since it may have been
+ *       executed. A command with a higher number is new, and makes the session live again.
+ *   <li><b>Forgotten</b>. The record is removed. A client must not retry a command after this
+ *       point, which by default is a week and an hour.
  * </ul>
  *
- * <p>Without the second phase a late retry would be executed twice: SET x is applied, its answer is
- * lost, the client pauses for two hours, another client writes x, the retry arrives. Commands of
- * unknown clients cannot be refused instead: clients may number their commands over several
- * sessions, so the first one may have any number.
+ * <p>Without the second phase a late retry would be executed twice: SET x is applied, its response
+ * is lost, the client pauses for two hours, another client writes x, and then the retry arrives.
+ * Rejecting the commands of unknown clients is not an alternative, because a client may use one
+ * sequence for several sessions, so a session's first command may have any number.
  *
- * <p>The sweep only reclaims space and changes no answer.
+ * <p>The expiry sweep only reclaims space, and changes no response.
  */
 public final class SessionTable {
   private static final Answer OUT_OF_RANGE = new Invalid("the sequence number is out of range");
@@ -43,6 +44,8 @@ public final class SessionTable {
   private final SequencedMap<ByteBuffer, CachedSession> open = new LinkedHashMap<>();
 
   /**
+   * Creates the table.
+   *
    * @param limits supplies the current limits for each command
    */
   public SessionTable(
@@ -56,9 +59,9 @@ public final class SessionTable {
   /**
    * A command with a client sequence number.
    *
-   * @param session engine key of the session's record
-   * @param ackedBelow the client has the answers of all commands below this number
-   * @param fingerprint see {@link ExecutedCommand}
+   * @param session the storage key of the session's record
+   * @param ackedBelow the number below which the client has received all responses
+   * @param fingerprint a hash of the command, which detects a reused sequence number
    */
   public record NumberedCommand(byte[] session, long seq, long ackedBelow, int fingerprint) {
     private boolean isInRange() {
@@ -68,16 +71,16 @@ public final class SessionTable {
 
   public sealed interface Answer {}
 
-  /** The command's result, new or from the session. */
+  /** The command's result, either from executing it or from the session. */
   public record Given(byte[] bytes) implements Answer {}
 
-  /** Not executed now. Whether it was executed earlier is unknown. */
+  /** The command was not executed this time, and it is unknown whether it was executed earlier. */
   public record Expired() implements Answer {}
 
-  /** Not executed. */
+  /** The command was rejected without being executed. */
   public record Invalid(String reason) implements Answer {}
 
-  /** Executes the command, or returns the stored answer for a duplicate. */
+  /** Executes the command, or returns the stored response if the command is a duplicate. */
   public Answer once(NumberedCommand command, Supplier<byte[]> effect) {
     if (!command.isInRange()) {
       return OUT_OF_RANGE;
@@ -92,7 +95,10 @@ public final class SessionTable {
     return new Given(answer);
   }
 
-  /** What {@link #once} would answer without executing the command; null if the command is new. */
+  /**
+   * Returns the response that {@link #once} would give without executing the command, or null if
+   * the command is new.
+   */
   public @Nullable Answer earlier(NumberedCommand command) {
     return command.isInRange() ? earlier(command, find(command.session())) : OUT_OF_RANGE;
   }
@@ -178,7 +184,10 @@ public final class SessionTable {
     }
   }
 
-  /** Stages the changed sessions, as the end of an apply does. */
+  /**
+   * Adds the changed sessions to the pending write batch. This also happens automatically before
+   * each commit.
+   */
   public void flush() {
     while (!open.isEmpty()) {
       Map.Entry<ByteBuffer, CachedSession> first = open.pollFirstEntry();
@@ -187,9 +196,9 @@ public final class SessionTable {
   }
 
   /**
-   * Handles a session whose index entry is due. Commands do not move the index entry, which would
-   * double their writes. So an entry may be due early; it is then moved to the session's current
-   * time.
+   * Handles a session whose entry in the expiry index is due. Commands do not update that entry,
+   * because doing so would double their writes. An entry may therefore be due early, and is then
+   * rescheduled.
    */
   public void sweep(ExpiryIndex.Due due) {
     stage(due.recordKey(), open.remove(ByteBuffer.wrap(due.recordKey())));
@@ -213,7 +222,10 @@ public final class SessionTable {
     state.replace(due.recordKey(), record, session.encode());
   }
 
-  /** Rounds up to an eighth of {@code sessionTtl}, so that one entry sweeps many sessions. */
+  /**
+   * Adds the session to the expiry index. The time is rounded up to a multiple of an eighth of
+   * {@code sessionTtl}, so that one log entry sweeps many sessions.
+   */
   private void index(byte[] key, Session session, long dueMillis) {
     long step = Math.max(1, limits.get().sessionTtlMillis() / 8);
     long atMillis = (dueMillis + step - 1) / step * step;

@@ -14,7 +14,10 @@ public final class StateDigest {
 
   private StateDigest() {}
 
-  /** The change of the digest when a record is replaced; null = absent. */
+  /**
+   * Returns the change of the digest when a record is replaced. A null value means that the record
+   * is absent.
+   */
   public static long change(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     return replacing(key, before == null ? null : RecordHash.of(before), after);
   }
@@ -35,7 +38,9 @@ public final class StateDigest {
     return XXH3.hashBytesToLong(record);
   }
 
-  /** The hash of the whole state: records, clock and the record that describes the group. */
+  /**
+   * Returns the hash of the whole state: the records, the clock and the group's metadata record.
+   */
   static long ofState(long digest, long clockMillis, byte[] groupRecord) {
     return XXH3.hashLongLongLongToLong(digest, clockMillis, XXH3.hashBytesToLong(groupRecord));
   }

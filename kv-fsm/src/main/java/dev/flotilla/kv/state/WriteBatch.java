@@ -16,26 +16,29 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Staged changes of an apply, on top of the engine. Each command reads the writes of earlier
- * commands in the same batch, so two compare-and-sets on one key in one batch cannot both succeed
- * (H37).
+ * Stages (buffers) the changes of a batch of log entries on top of the storage engine. Each command
+ * reads the writes of earlier commands in the batch, so two compare-and-sets on one key cannot both
+ * succeed (H37 in docs/internals/hazards.md).
  */
 public final class WriteBatch implements KvEngine.KvWrites {
 
   private final KvEngine engine;
 
   /**
-   * By {@linkplain RecordKeys area}. Scans need order only within one, and most areas are slots
-   * with a few staged records, so a lookup compares few keys.
+   * The staged records by area (the first two bytes of a key). Scans need order only within an
+   * area, and most areas are slots with few staged records, so a lookup compares few keys.
    */
   private Map<Integer, NavigableMap<byte[], byte[]>> staged = new LinkedHashMap<>();
 
-  /** Undo log: keys changed since the mark, and their previously staged values (null = none). */
+  /**
+   * The undo log: the keys changed since the savepoint, and in a parallel list their previously
+   * staged values, or null where there was none.
+   */
   private final List<byte[]> changedKeys = new ArrayList<>();
 
   private final List<byte @Nullable []> changedValues = new ArrayList<>();
 
-  /** Null until a short-lived record is staged. Arrays are compared by identity. */
+  /** The keys passed to {@link #putShortLived}, compared by identity, or null if there are none. */
   private @Nullable Set<byte[]> shortLivedKeys;
 
   private boolean marked;
@@ -62,7 +65,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     }
   }
 
-  /** The same for a key that is known to be absent. */
+  /** Stages a record whose key is known to be absent. */
   public void putNew(byte[] key, byte[] value) {
     put(key, value);
     newBytes += key.length + value.length;
@@ -112,9 +115,9 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /**
-   * Visits engine and staged entries merged, from a key (inclusive) on.
+   * Visits the merged stored and staged entries in {@code [from, to)}.
    *
-   * @param to exclusive; null = the end of the key's area
+   * @param to the exclusive upper bound, or null for the end of the area of {@code from}
    */
   void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] end = to != null ? to : RecordKeys.afterArea(RecordKeys.area(from));
@@ -129,7 +132,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     engine.scanSeries(scans);
   }
 
-  /** Notes that the staged changes make this much stored data obsolete. */
+  /** Records that the staged changes make this many stored bytes obsolete. */
   void free(long bytes) {
     freedBytes += bytes;
   }
@@ -167,7 +170,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
     marked = false;
     changedKeys.clear();
     changedValues.clear();
-    staged = new LinkedHashMap<>(); // clear() would take as long as after the largest batch
+    // A new map is cheaper, because the cost of clear() depends on the largest batch so far.
+    staged = new LinkedHashMap<>();
   }
 
   private NavigableMap<byte[], byte[]> areaOf(byte[] key) {

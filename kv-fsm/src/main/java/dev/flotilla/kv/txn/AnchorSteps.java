@@ -17,17 +17,26 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The steps in the group of a transaction's anchor, where its outcome is decided. */
+/**
+ * Executes the steps of two-phase commit in the group of the transaction's primary slot ("anchor"
+ * on the wire), which decides the outcome. Commit executes this group's part of the transaction and
+ * stores the decision, and Forget deletes the decision once it is no longer needed. Abort raises
+ * the slot's fence, the highest ballot (the number that orders attempts by age) that can no longer
+ * commit. A successful Commit also releases the transaction's advisory key reservations ("claims"
+ * on the wire).
+ */
 public final class AnchorSteps {
   private static final CommandResult OK =
       CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
 
-  /** What a session keeps of a success if it keeps only the outcome. */
+  /** The response that a session stores for a successful transaction whose results are not kept. */
   private static final CommandResult OUTCOME = OK.toBuilder().setResultsOmitted(true).build();
 
-  /** The anchor's session, for the number of one Commit. */
+  /**
+   * The entry for one Commit's sequence number in the client's session, which deduplicates retries.
+   */
   public interface Answers {
-    /** The answer if the number is not new; otherwise null. */
+    /** Returns the response to give if the sequence number is not new, and null otherwise. */
     @Nullable CommandResult earlier();
 
     void remember(CommandResult answer);
@@ -42,7 +51,9 @@ public final class AnchorSteps {
   }
 
   /**
-   * @param session null if the command has none
+   * Executes a Commit, or returns the stored response to a duplicate.
+   *
+   * @param session the session entry, or null if the command has no session
    */
   public CommandResult commit(Commit commit, @Nullable Answers session) {
     String problem = StepChecks.of(commit, session != null);
@@ -64,12 +75,14 @@ public final class AnchorSteps {
       } else if (answer.hasFailedOp()) {
         session.remember(answer);
         if (commit.getKeep() == Keep.KEEP_RESULTS) {
-          // The others are batches of Redis commands, which their balancer judges one by one.
+          // Transactions that keep no results are batches of Redis commands, which the balancer
+          // checks against quotas individually.
           group.quotas().countIfRefusal(answer);
         }
       }
     }
-    // The session's answer may be another attempt's. Only its own decision commits its locks.
+    // The session's response may come from another attempt. Only this attempt's own decision
+    // commits its locks.
     DecisionRecord decision = decision(commit.getAttempt());
     return decision == null ? answer : answer.toBuilder().addAllLocks(decision.locks()).build();
   }
@@ -113,7 +126,7 @@ public final class AnchorSteps {
     return answer;
   }
 
-  /** The refusal if the attempt's locks may be gone; otherwise null. */
+  /** Returns a rejection if the attempt may have lost its locks, and null otherwise. */
   private @Nullable CommandResult fenced(Commit commit) {
     Attempt attempt = commit.getAttempt();
     if (decision(attempt) != null) {
@@ -146,7 +159,10 @@ public final class AnchorSteps {
             .contains(SlotLock.newBuilder().setSlot(anchor).setNumber(primary.number()).build());
   }
 
-  /** Only a large transaction has a primary lock. */
+  /**
+   * Stores the outcome in the primary lock, if there is one. Only a large transaction, which stores
+   * its locks as intents over several log entries, has a primary lock.
+   */
   private void decidePrimaryLock(Attempt attempt, boolean commits) {
     IntentHeader primary = records.intents().header(attempt.getAnchorSlot(), attempt);
     if (primary != null) {
@@ -155,7 +171,10 @@ public final class AnchorSteps {
     }
   }
 
-  /** The results of all parts in the transaction's order, unless a session cannot keep them. */
+  /**
+   * Merges the results of all groups in operation order, or returns an error if they are too large
+   * for a session.
+   */
   private static CommandResult merged(Commit commit, List<CommandResult> own) {
     CommandResult.Builder all = OK.toBuilder();
     long valueBytes = 0;

@@ -14,16 +14,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that batches have read in order to write them. The leader keeps the writes of younger
- * batches away from them, so that a slow batch does not lose every race.
+ * Advisory key reservations, which prevent starvation under optimistic concurrency control. A batch
+ * (a group of Redis commands that a balancer runs as one transaction) reserves the keys that it
+ * reads in order to write them. The leader then rejects younger batches' writes to those keys, so
+ * that a slow batch does not lose every race. A {@link Claim}, the wire name of a reservation,
+ * identifies a batch and its age.
  *
- * <p>Claims are no part of the replicated state, and no entry's result depends on them. One that is
- * lost, or that finds no room, costs a retry. Thread-safe.
+ * <p>Reservations are not part of the replicated state, and no log entry's result depends on them.
+ * A reservation that is lost, or that exceeds the memory limit, only costs a retry. Thread-safe.
  */
 public final class Claims {
   /**
-   * After the last read of its batch, a claim lasts as long as the batch has been claiming, within
-   * these bounds. So a balancer that is too slow for the shortest life still gets its turn.
+   * The minimum lifetime of a reservation after its batch's last read. The lifetime equals the time
+   * since the batch's first reservation, up to a maximum, so that even a slow balancer eventually
+   * commits.
    */
   private static final long MIN_LIFE_MILLIS = 100;
 
@@ -32,21 +36,24 @@ public final class Claims {
 
   private static final int MAX_BYTES = 8 << 20;
 
-  /** Approximate memory of a claimed key, without its bytes. */
+  /** The approximate memory overhead per reserved key. */
   private static final int ENTRY_BYTES = 128;
 
   private static final class Holder {
     final Claim claim;
 
-    /** Includes keys that an older batch has taken over. */
+    /**
+     * The keys that the batch has reserved, including those that an older batch has since taken
+     * over.
+     */
     final List<ByteString> keys = new ArrayList<>();
 
     long untilMillis;
 
-    /** Whether its writes were let into the log after its last read. */
+    /** Whether the batch's writes have been admitted to the Raft log since its last read. */
     boolean isCommitting;
 
-    /** The batch that was committing when this one took a key from it. */
+    /** The batch that was committing when this batch took a key from it, or null. */
     @Nullable Claim follows;
 
     Holder(Claim claim) {
@@ -54,27 +61,37 @@ public final class Claims {
     }
   }
 
-  /** The oldest batch that claims each key. */
+  /** The oldest batch that has reserved each key. */
   private final Map<ByteString, Holder> byKey = new HashMap<>();
 
-  /** In the order of their last reads. One that has ended may stay behind one that has not. */
+  /**
+   * The holders in the order of their last reads. An expired holder may remain behind one that has
+   * not expired.
+   */
   private final LinkedHashMap<Claim, Holder> holders = new LinkedHashMap<>();
 
-  /** When each batch first claimed a key, the earliest first. It outlasts the batch's claims. */
+  /**
+   * The time of each batch's first reservation, earliest first. An entry outlives the batch's
+   * reservations.
+   */
   private final LinkedHashMap<Claim, Long> firstMillis = new LinkedHashMap<>();
 
   private long bytes;
   private volatile boolean isEmpty = true;
 
-  /** It takes no lock, because the leader asks before every command. */
+  /**
+   * Returns whether there are no reservations. Takes no lock, because the leader calls it before
+   * every command.
+   */
   public boolean isEmpty() {
     return isEmpty;
   }
 
   /**
-   * Claims the keys of a part, and renews the batch's other claims.
+   * Reserves the keys of the given operations, and renews the batch's other reservations.
    *
-   * @return whether it is the batch's turn. If not, another will probably change what it reads
+   * @return whether the batch has priority on all the keys. If not, another batch will probably
+   *     change what it reads
    */
   synchronized boolean add(Claim claim, Part part, long nowMillis) {
     expire(nowMillis);
@@ -113,14 +130,17 @@ public final class Claims {
     return Math.clamp(nowMillis - first, MIN_LIFE_MILLIS, MAX_LIFE_MILLIS);
   }
 
-  /** Ends all claims of a batch. */
+  /** Releases all reservations of a batch. */
   void end(Claim claim) {
     if (!isEmpty) {
       remove(claim);
     }
   }
 
-  /** Whether the command is a batch's step that writes a key which an older batch claims. */
+  /**
+   * Returns whether the command is a batch's Prepare or Commit that writes a key reserved by an
+   * older batch. If such a step has no conflict, its batch is marked as committing.
+   */
   public synchronized boolean block(Command step, long nowMillis) {
     expire(nowMillis);
     if (!step.getPrepare().hasClaim() && !step.getCommit().hasClaim()) {

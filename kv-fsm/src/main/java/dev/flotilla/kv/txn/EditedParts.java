@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of one key as a transaction sees them: the stored ones, and its edits on top. */
+/**
+ * A transaction's view of one key's parts (numbered sub-records, such as the pages of a
+ * collection): the stored parts, overlaid with the transaction's edits.
+ */
 final class EditedParts {
   private final PartStore store;
   private final int slot;
@@ -20,7 +23,7 @@ final class EditedParts {
   private final int maxPartBytes;
   private final List<PartEdit> edits = new ArrayList<>();
 
-  /** By number; null = deleted. */
+  /** The new content of each edited part by part number, or null for a deleted part. */
   private final Map<Long, @Nullable ByteString> changed = new HashMap<>();
 
   EditedParts(PartStore store, int slot, PartsId id, int maxPartBytes) {
@@ -30,15 +33,15 @@ final class EditedParts {
     this.maxPartBytes = maxPartBytes;
   }
 
-  /** Null if there is no such part. */
+  /** Returns a part's content, or null if the part does not exist. */
   @Nullable ByteString get(long number) {
     return changed.containsKey(number) ? changed.get(number) : store.get(slot, id, number);
   }
 
   /**
-   * Returns why the edit is invalid, or null once it is added.
+   * Adds an edit. Returns an error message if the edit is invalid, and null otherwise.
    *
-   * @param rewritten gets the size of a part that is spliced
+   * @param rewritten receives the old size of the part if the edit splices it
    */
   @Nullable String add(PartEdit edit, IntConsumer rewritten) {
     ByteString before = null;
@@ -58,7 +61,7 @@ final class EditedParts {
     return null;
   }
 
-  /** The list itself, which further edits join. */
+  /** Returns the live list of edits, to which later edits are appended. */
   List<PartEdit> edits() {
     return edits;
   }

@@ -38,10 +38,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's part of a transaction while it is evaluated. It stores nothing until it is told to.
+ * Evaluates a subtransaction: the operations of a transaction that belong to one group, called
+ * {@link Part} on the wire. Writes are buffered until the caller stores them or turns them into the
+ * locks of a two-phase commit. The <i>parts of a key</i> are unrelated to that wire name: they are
+ * the key's sub-records, such as the pages of a collection.
  */
 public final class PartDraft {
-  /** Further records are read again when they are needed, so that large values do not add up. */
+  /**
+   * The size limit of cached records. Further records are reread on demand, so that large values do
+   * not accumulate in memory.
+   */
   private static final int MAX_HELD_BYTES = TxnLimits.MAX_BYTES;
 
   private final TxnGroup group;
@@ -66,7 +72,7 @@ public final class PartDraft {
     final int ordinal = keys.size();
     PendingWrite write = PendingWrite.NONE;
 
-    /** Of the last write that has one. */
+    /** The most recent note (an opaque payload for watchers) among the writes to this key. */
     ByteString note = ByteString.EMPTY;
 
     private @Nullable EditedParts parts;
@@ -93,13 +99,16 @@ public final class PartDraft {
       return record;
     }
 
-    /** As the next operation sees it. */
+    /** Returns the key's state as the next operation sees it, including buffered writes. */
     KeyState state() {
       long revision = group.revision(slot) + 1;
       return new KeyState(write.applyTo(stored(), revision), revision, clockMillis());
     }
 
-    /** A key does not expire for the large transaction that has locked it. */
+    /**
+     * Returns the time at which the key is evaluated. A key does not expire for a large
+     * (multi-step) transaction that has locked it with an intent.
+     */
     long clockMillis() {
       DataRecord record = isOfLargeTransaction ? stored() : null;
       return record != null
@@ -110,7 +119,9 @@ public final class PartDraft {
     }
 
     /**
-     * @param id of the parts that the key has now
+     * Returns the transaction's view of the key's parts.
+     *
+     * @param id the id of the key's current parts
      */
     EditedParts parts(PartsId id) {
       if (parts == null) {
@@ -119,7 +130,7 @@ public final class PartDraft {
       return parts;
     }
 
-    /** Returns why the write is invalid, or null once it is added. */
+    /** Buffers a write. Returns an error message if the write is invalid, and null otherwise. */
     @Nullable String add(KeyWrite next, List<PartEdit> edits) {
       DataRecord record = next.record();
       if (record == null || record.parts() == null) {
@@ -151,13 +162,19 @@ public final class PartDraft {
   }
 
   /**
-   * @param part has passed {@link StepChecks}
+   * Creates the subtransaction for a command.
+   *
+   * @param part the operations, which {@link StepChecks} must have validated
+   * @param keep how much of the response the client's session stores for retries
    */
   public PartDraft(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
     this(group, records, part, keep, nowMillis, StepChecks.maxBytes(part));
   }
 
-  /** For a query, whose limit no other replica has to agree on. */
+  /**
+   * Creates a subtransaction with an explicit size limit. Queries may choose the limit, because
+   * other replicas need not agree on their results.
+   */
   PartDraft(
       TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis, int maxBytes) {
     this.maxBytes = maxBytes;
@@ -174,8 +191,8 @@ public final class PartDraft {
   }
 
   /**
-   * Finds the keys; call it first. Returns the answer if an operation is invalid or its slot is not
-   * served, and otherwise null.
+   * Validates the operations and collects their keys. Must be called first. Returns an error result
+   * if an operation is invalid or its slot is not served, and null otherwise.
    */
   public @Nullable CommandResult admit() {
     for (int i = 0; i < part.getOpsCount(); i++) {
@@ -197,8 +214,9 @@ public final class PartDraft {
   }
 
   /**
-   * The refusal for the oldest transaction whose lock is in the way; null if none is. A coordinator
-   * may wait with its own locks only if it is older than all of them.
+   * Returns a rejection that names the oldest transaction (the one with the lowest ballot) holding
+   * a conflicting lock, or null if there is no conflict. Under wait-die, a coordinator may keep its
+   * locks while waiting only if it is older than all conflicting transactions.
    */
   @Nullable CommandResult blocked(Predicate<KeyLock> blocks) {
     KeyLock oldest = null;
@@ -218,13 +236,16 @@ public final class PartDraft {
             .build();
   }
 
-  /** Runs the operations in their order. Returns their results, or the failure of the first. */
+  /** Runs the operations in order. Returns their results, or the first failure. */
   public CommandResult evaluate() {
     return evaluate(false);
   }
 
   /**
-   * @param isLoose whether a full answer leaves values out, and does not fail
+   * Runs the operations in order.
+   *
+   * @param isLoose whether to omit values instead of failing when the response reaches its size
+   *     limit
    */
   CommandResult evaluate(boolean isLoose) {
     CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
@@ -260,8 +281,8 @@ public final class PartDraft {
   }
 
   /**
-   * Returns the refusal of a full quota, if any. Adds to the results what only the Commit can
-   * judge.
+   * Returns the rejection by a full storage quota, or null. Growth that can only be checked for the
+   * whole transaction is attached to the results, for the commit step.
    */
   private @Nullable CommandResult judgeQuotas(CommandResult.Builder results) {
     PartGrowth growth = new PartGrowth(keep == Keep.KEEP_RESULTS);
@@ -283,7 +304,8 @@ public final class PartDraft {
   }
 
   /**
-   * Whether the evaluated transaction counts as removing a key, which lets it pass a full quota.
+   * Returns whether the evaluated transaction counts as removing a key, which allows it despite a
+   * full quota.
    */
   boolean removesKey() {
     if (part.getDeletes() != Deletes.DELETES_HERE) {
@@ -330,18 +352,19 @@ public final class PartDraft {
         .build();
   }
 
-  /** For each operation, a number that every change of its key changes. */
+  /** Returns a version for each operation's key, which changes whenever the key changes. */
   List<Long> stamps() {
     List<Long> stamps = new ArrayList<>(named.size());
     for (Key key : named) {
       DataRecord record = key.state().live();
-      // An absent key may have come and gone, which only its slot's revision shows.
+      // An absent key may have been created and deleted in between, which only its slot's revision
+      // reveals.
       stamps.add(record == null ? group.revision(key.slot) << 1 : record.changeRevision() << 1 | 1);
     }
     return stamps;
   }
 
-  /** Keeps the keys that exist from being evicted soon. */
+  /** Records an access to each existing key, for LRU eviction. */
   void noteReads() {
     if (group.quotas().followsReads()) {
       for (Key key : keys.values()) {
@@ -361,7 +384,7 @@ public final class PartDraft {
     return keys.keySet().stream().mapToLong(ByteString::size).sum();
   }
 
-  /** A lock for every key that the part names, whether it is written or only read, by slot. */
+  /** Returns a lock entry for every key that is read or written, grouped by slot. */
   public Map<Integer, List<LockRecord.Entry>> locks() {
     Map<Integer, List<LockRecord.Entry>> bySlot = new TreeMap<>();
     for (Key key : keys.values()) {
@@ -389,7 +412,7 @@ public final class PartDraft {
     return slots;
   }
 
-  /** Stores what a transaction does to one key, with one revision and at most one event. */
+  /** Stores a transaction's effect on one key, with one revision and at most one watch event. */
   static void store(
       TxnGroup group,
       RecordStore records,
@@ -407,7 +430,7 @@ public final class PartDraft {
   private static void store(
       TxnGroup group, RecordStore records, byte[] recordKey, KeyState before, PendingWrite write) {
     DataRecord after = write.applyTo(before.stored(), before.nextRevision());
-    // Nobody has seen a key that the transaction created and deleted again.
+    // A key that the transaction created and then deleted was never visible, and needs no event.
     boolean isEvent = after == null ? before.live() != null : write instanceof PendingWrite.Value;
     if (after != null || before.stored() != null) {
       group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));

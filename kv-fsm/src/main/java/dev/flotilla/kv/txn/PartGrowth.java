@@ -17,14 +17,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds up what a transaction's part writes under full quotas. From level 7 on, the parts of a
- * transaction that keeps its results only report their growth, and {@link TxnGrowth} judges the
- * sum. Any other part is judged alone.
+ * Sums the bytes that a subtransaction (a transaction's operations in one group) adds under storage
+ * quotas that are full. From feature level 7 (the cluster-wide format version) on, if the
+ * transaction's results are kept in the client's session, each subtransaction only reports its
+ * growth, and {@link TxnGrowth} checks the total. Any other subtransaction is checked in isolation.
  */
 final class PartGrowth {
   /** The growth under one quota, and the index of the operation whose result carries it. */
   private record Report(int op, QuotaGrowth growth) {
-    /** A refusal names the carrying operation, so that should be one that adds bytes. */
+    /**
+     * Combines two reports. Prefers an operation that adds bytes, because a rejection names the
+     * report's operation.
+     */
     Report plus(Report next) {
       return new Report(
           QuotaRules.addsBytes(growth) ? op : next.op, QuotaRules.sum(growth, next.growth));
@@ -34,7 +38,9 @@ final class PartGrowth {
   private final boolean keepsResults;
   private final Map<ByteString, Report> reports = new LinkedHashMap<>();
 
-  /** By the prefix of each full quota, in the order of their first growing keys. */
+  /**
+   * The first operation that adds bytes under each full quota, by quota prefix, in operation order.
+   */
   private final Map<ByteString, Integer> firstGrowing = new LinkedHashMap<>();
 
   private final Map<ByteString, Long> addedBytes = new HashMap<>();
@@ -44,8 +50,10 @@ final class PartGrowth {
   }
 
   /**
+   * Adds the effect of a write on one key.
+   *
    * @param op the index of an operation that writes the key
-   * @param before null if the key is absent or has expired
+   * @param before the key's old record, or null if the key is absent or has expired
    */
   void add(
       int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
@@ -58,7 +66,8 @@ final class PartGrowth {
     if (!(write instanceof PendingWrite.Value(var after, var edits))) {
       return;
     }
-    // What edits do to a collection's size is known only to those who understand its root.
+    // The effect of page edits on a collection's size is unknown without parsing its root, so
+    // assume growth.
     long added =
         edits.stream().allMatch(PartEdit::getDelete)
             ? QuotaLedger.addedBytes(recordKey, before, after)
@@ -89,14 +98,17 @@ final class PartGrowth {
         .build();
   }
 
-  /** Attaches the growth to the results of the part's operations. */
+  /** Attaches the growth to the results of the subtransaction's operations. */
   void report(CommandResult.Builder part) {
     reports
         .values()
         .forEach(report -> part.getResultsBuilder(report.op).setQuotaGrowth(report.growth));
   }
 
-  /** The refusal, with the operation's index in the part; null if the part passes. */
+  /**
+   * Returns the quota rejection, with the operation's index in the subtransaction, or null if the
+   * writes are allowed.
+   */
   @Nullable CommandResult refusal() {
     return firstGrowing.entrySet().stream()
         .filter(quota -> addedBytes.getOrDefault(quota.getKey(), 0L) > 0)

@@ -15,9 +15,14 @@ import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import java.util.Map;
 
-/** The steps in a group that holds a transaction's locks: Prepare takes them, Resolve ends them. */
+/**
+ * Executes a participant's steps of two-phase commit. Prepare evaluates this group's part of the
+ * transaction, stores its writes in locks, and releases its advisory key reservations ("claims" on
+ * the wire). Resolve releases the locks, and applies the writes if the commit decision lists their
+ * lock number, which is the slot's revision at Prepare.
+ */
 public final class ParticipantSteps {
-  /** Limits the memory of the table of locks if keys are long. */
+  /** Bounds the memory of the lock table when keys are long. */
   private static final long MAX_LOCKED_KEY_BYTES = 16 << 20;
 
   private final TxnGroup group;
@@ -85,7 +90,8 @@ public final class ParticipantSteps {
       byte[] key = KeyCodec.locks(listed.getSlot(), resolve.getAttempt());
       LockRecord locks = records.lockRecord(key);
       if (locks != null) {
-        // A late copy of the Prepare has taken a lock with another number.
+        // A lock taken by a delayed duplicate of the Prepare has a different number, and is
+        // dropped.
         boolean commits = listed.getNumber() == locks.number();
         end(key, locks, commits);
         group.raiseRevision(listed.getSlot());
@@ -94,7 +100,10 @@ public final class ParticipantSteps {
     return CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
   }
 
-  /** Deletes a record of locks. If it commits, its writes take effect as of its Prepare. */
+  /**
+   * Deletes a lock record. If the transaction has committed, its writes take effect with the
+   * revision and time of the Prepare.
+   */
   public void end(byte[] key, LockRecord locks, boolean commits) {
     records.replace(key, locks, null);
     for (LockRecord.Entry entry : locks.entries()) {
@@ -102,7 +111,10 @@ public final class ParticipantSteps {
     }
   }
 
-  /** Applies or drops the write of one key, whose lock has been deleted. */
+  /**
+   * Applies or drops the write of one key whose lock has been deleted. On commit, watchers also
+   * receive the write's note (an opaque payload).
+   */
   public void endKey(byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {
     if (commits && !entry.writes() && !entry.note().isEmpty()) {
       group.withNote(recordKey, entry.note(), () -> {});
@@ -112,7 +124,8 @@ public final class ParticipantSteps {
           new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
       PartDraft.store(group, records, recordKey, before, entry.write(), entry.note());
     } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
-      records.expiry().add(entry.expiresAtMillis(), recordKey); // the sweep may have dropped it
+      // The expiry sweep may have removed the index entry while the key was locked.
+      records.expiry().add(entry.expiresAtMillis(), recordKey);
     }
   }
 }

@@ -10,11 +10,13 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the values and parts in an answer. A transaction fails when they exceed the limit. A loose
- * read leaves out the rest instead, and returns its first value and part whatever its limit is.
+ * Enforces the size limit of a transaction's response, counting values and parts (sub-records of a
+ * key, such as the pages of a collection). A transaction normally fails when it exceeds the limit.
+ * A read that allows a partial response omits the remainder instead, and returns its first value
+ * and part regardless of the limit.
  */
 final class ReturnedBytes {
-  /** The result of a loose read's operation for which the answer had no room. */
+  /** The result of an operation that is omitted from a partial response. */
   static final CommandResult LEFT_OUT =
       CommandResult.newBuilder().setStatus(Status.STATUS_VALUE_TOO_LARGE).build();
 
@@ -29,9 +31,9 @@ final class ReturnedBytes {
   }
 
   /**
-   * Counts a result, and adds the parts with these numbers to it.
+   * Counts a result, and returns it with the requested parts attached.
    *
-   * @param parts gives null for a part that does not exist
+   * @param parts returns the content for a part number, or null if the part does not exist
    */
   CommandResult add(
       CommandResult result, List<Long> numbers, LongFunction<@Nullable ByteString> parts) {
@@ -66,12 +68,14 @@ final class ReturnedBytes {
     return true;
   }
 
-  /** Whether a loose read has left something out. It then reads no further value. */
+  /**
+   * Returns whether a partial response has omitted data, after which no further values are read.
+   */
   boolean isFull() {
     return isFull;
   }
 
-  /** Whether the transaction fails. */
+  /** Returns whether the transaction must fail because it has exceeded the limit. */
   boolean isExceeded() {
     return !isLoose && bytes > maxBytes;
   }

@@ -22,7 +22,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what is wrong with a step whatever the state is. Each method returns null if nothing is.
+ * Validates the steps of two-phase commit without reading any state. Each validation method returns
+ * an error message, or null if its input is valid.
+ *
+ * <p>In the wire format, a {@link Part} holds one group's operations, whereas the parts of a key
+ * are its sub-records, such as the pages of a collection. The "anchor" is the primary slot, which
+ * stores the commit decision, and the ballot orders attempts by age. {@link Keep} selects how much
+ * of the response the client's session stores for retries.
  */
 public final class StepChecks {
   private static final Set<Status> FAILURES =
@@ -139,7 +145,10 @@ public final class StepChecks {
         : "the attempt's ballot or anchor is out of range";
   }
 
-  /** The limit of a step's bytes. The step names it, so that old entries replay as they did. */
+  /**
+   * Returns the size limit of a step. The step itself selects the limit, so that old log entries
+   * replay with their original results.
+   */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.EARLIER_MAX_BYTES;
   }
@@ -176,7 +185,7 @@ public final class StepChecks {
         : null;
   }
 
-  /** What transactions demand of an operation, beyond what the group demands of each. */
+  /** Checks the rules that apply to an operation only within a transaction. */
   static @Nullable String of(Command command, Keep keep) {
     CommandOperation operation = CommandOperation.of(command);
     if (!operation.fitsTransaction()) {
@@ -197,7 +206,7 @@ public final class StepChecks {
         : null;
   }
 
-  /** The position in the whole transaction of a part's operation. */
+  /** Converts an operation's index in one group's list to its position in the whole transaction. */
   static int position(Part part, int index) {
     return part.getPositionsCount() == 0 ? index : part.getPositions(index);
   }

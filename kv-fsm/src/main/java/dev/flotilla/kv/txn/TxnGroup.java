@@ -8,14 +8,20 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import org.jspecify.annotations.Nullable;
 
-/** What the steps of transactions need of their group, besides its records. */
+/**
+ * The services of a Raft group's state machine that transaction steps need, apart from record
+ * storage.
+ */
 public interface TxnGroup {
   long clockMillis();
 
-  /** Whether clients may read and write the slot. A frozen slot is not served. */
+  /**
+   * Returns whether clients may read and write the slot. A slot is not served while it is being
+   * handed over to another group.
+   */
   boolean serves(int slot);
 
-  /** The answer for a slot that is not served. */
+  /** Returns the error result for a slot that this group does not serve. */
   CommandResult refusal(int slot);
 
   long revision(int slot);
@@ -24,24 +30,26 @@ public interface TxnGroup {
 
   void countRequest(int slot);
 
+  /** Returns the advisory key reservations that keep optimistic transactions from starving. */
   Claims claims();
 
   QuotaLedger quotas();
 
-  /** Why an operation on a key is invalid in this group; null if it is valid. */
+  /** Returns why a single-key operation is invalid in this group, or null if it is valid. */
   @Nullable String problem(Command operation);
 
   /**
-   * Stores a write and tells watchers. It leaves the slot's revision as it is.
+   * Stores a write and notifies watchers, without changing the slot's revision.
    *
-   * @param before the key as it was when the write was evaluated
+   * @param before the key's state when the write was evaluated
    */
   void store(byte[] recordKey, KeyState before, KeyWrite write);
 
   /**
-   * Gives watchers the note of a write.
+   * Runs {@code store}, and passes the write's note (an opaque payload from the sender) to
+   * watchers.
    *
-   * @param store stores the write, if it has changed the key
+   * @param store stores the write, or does nothing if the key is unchanged
    */
   void withNote(byte[] recordKey, ByteString note, Runnable store);
 }

@@ -10,13 +10,15 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Judges a whole transaction under full quotas, when it commits. One group cannot judge its own
- * part, because the transaction may free as many bytes in another.
+ * Checks a whole transaction against full storage quotas at commit time. A group cannot check its
+ * own operations in isolation, because the transaction may free as many bytes in another group. Net
+ * growth is allowed only if the transaction merely renames keys, or if it removes a key and the
+ * quota is not overfull (at 1.5 times its limit).
  */
 final class TxnGrowth {
   private TxnGrowth() {}
 
-  /** Whether some part has written under a full quota. */
+  /** Returns whether any group has reported a write under a full quota. */
   static boolean isReported(CommandResult answer) {
     for (int op = 0; op < answer.getResultsCount(); op++) {
       if (answer.getResults(op).hasQuotaGrowth()) {
@@ -27,9 +29,9 @@ final class TxnGrowth {
   }
 
   /**
-   * Returns the refusal of a quota, or else the answer without the reports of growth.
+   * Returns a quota rejection, or else the response with the growth reports removed.
    *
-   * @param answer has the results of all parts, in the transaction's order
+   * @param answer the results of all groups, in operation order
    */
   static CommandResult judge(CommandResult answer, boolean removesKey) {
     Map<ByteString, QuotaGrowth> sums = new HashMap<>();

@@ -23,7 +23,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the queries of snapshots and of the resolver. Each method completes the given result. */
+/** Answers the queries of transactions. Each public method fills in and builds the given result. */
 public final class TxnQueries {
   /** A decision may list every slot, so a page also ends after this many locks. */
   private static final int MAX_PAGE_LOCKS = 2 * Slots.COUNT;
@@ -36,6 +36,11 @@ public final class TxnQueries {
     this.records = records;
   }
 
+  /**
+   * Evaluates this group's part of a read-only transaction at one instant. The query may also take
+   * or release advisory key reservations ("claims" on the wire). Unless it is a single-round
+   * ("loose") read, the result has the keys' versions ("stamps"), which a second round validates.
+   */
   public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
     if (snapshot.getEndsClaims()) {
       group.claims().end(snapshot.getClaim());
@@ -59,7 +64,8 @@ public final class TxnQueries {
           ? result.setEvaluated(refusal).build()
           : result.setStatus(refusal.getStatus()).build();
     }
-    // Also if the read must wait, because it would otherwise meet one younger lock after another.
+    // Reserve the keys even if the read must wait. Otherwise a succession of younger locks could
+    // starve it.
     if (snapshot.hasClaim() && !snapshot.getEndsClaims()) {
       boolean hasTurn = group.claims().add(snapshot.getClaim(), snapshot.getPart(), nowMillis);
       if (!hasTurn && snapshot.getAwaitsTurn()) {
@@ -80,6 +86,10 @@ public final class TxnQueries {
     return snapshot.getLoose() ? result.build() : result.addAllStamps(draft.stamps()).build();
   }
 
+  /**
+   * Reads a key's parts (the pages of a collection) for a large transaction that has locked the key
+   * with an intent.
+   */
   private QueryResult scan(ScanParts scan, Attempt owner, QueryResult.Builder result) {
     int slot = Slots.of(scan.getKey());
     if (!group.serves(slot)) {
@@ -97,6 +107,10 @@ public final class TxnQueries {
     return result.setEvaluated(page).build();
   }
 
+  /**
+   * Lists locks and commit decisions, so that the transactions of failed coordinators can be
+   * finished.
+   */
   public QueryResult unfinished(ListUnfinished list, long nowMillis, QueryResult.Builder result) {
     if (list.getLimit() < 1 || list.getLimit() > TxnLimits.MAX_ATTEMPTS) {
       return invalid("the limit must be 1 to " + TxnLimits.MAX_ATTEMPTS, result);
@@ -134,7 +148,7 @@ public final class TxnQueries {
     return result.setUnfinished(page).build();
   }
 
-  /** The key of the next record of locks or decision; null if there is none. */
+  /** Returns the key of the next lock or decision record, or null if there is none. */
   private byte @Nullable [] next(byte[] key, boolean inclusive) {
     LockTable table = records.locks();
     byte[] lock = inclusive ? table.locks().ceilingKey(key) : table.locks().higherKey(key);

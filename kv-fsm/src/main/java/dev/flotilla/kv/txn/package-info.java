@@ -1,53 +1,66 @@
 /**
- * A group's part in transactions. The coordinator, which runs in a router, sends the steps, and may
- * die after any of them. The <i>anchor</i> is the slot of a transaction's first key. Each
- * <i>attempt</i> has a new id, with a ballot that tells its age.
+ * Two-phase commit, on the participants' side. As in Percolator, the coordinator keeps no durable
+ * state, and the commit decision is stored with the <i>primary</i>: the slot of the transaction's
+ * first key, called "anchor" on the wire. Unlike in the textbook protocol, the primary's group
+ * skips the prepare phase.
+ *
+ * <p>The coordinator runs in a router, and may fail after any step. The <i>resolver</i>, a
+ * background task of the nodes, then finishes the transaction. Each <i>attempt</i> of a transaction
+ * has a new id, with a <i>ballot</i> that orders transactions by age. The client's <i>session</i>
+ * stores the response in order to deduplicate retries.
  *
  * <h2>Steps</h2>
  *
  * <ol>
- *   <li><b>Prepare</b> goes to every group but the anchor's. It evaluates that group's operations,
- *       locks every key that they name, and stores the writes in the locks. The locks of one slot
- *       have a <i>number</i>, which is a new revision of that slot.
- *   <li><b>Commit</b> goes to the anchor. It returns the session's answer if there is one.
- *       Otherwise it executes its own operations, and stores the answer and a <i>decision</i> that
- *       lists the numbers. The transaction takes effect here. One within a group needs no other
- *       step.
- *   <li><b>Resolve</b> applies a lock whose number the decision lists, and drops any other.
- *   <li><b>Forget</b> deletes the decision, once every Resolve is confirmed.
- *   <li><b>Abort</b> comes from the resolver, for a lock that has stayed too long. It returns the
- *       decision. Without one, it raises the anchor's <i>fence</i> to the ballot.
+ *   <li><b>Prepare</b> goes to every group except the primary's. It evaluates that group's
+ *       operations, locks all their keys, and stores the writes in the locks. The locks in one slot
+ *       have a <i>lock number</i>, which is a new revision of that slot.
+ *   <li><b>Commit</b> goes to the primary. It returns the session's response if there is one.
+ *       Otherwise it executes the operations of the primary's group, and stores the response and a
+ *       <i>decision</i> that lists the lock numbers. This is the commit point. A transaction within
+ *       one group needs no other step.
+ *   <li><b>Resolve</b> applies a lock whose number the decision lists, and drops any other lock.
+ *   <li><b>Forget</b> deletes the decision, once every Resolve is acknowledged.
+ *   <li><b>Abort</b> is sent by the resolver for a lock that has been held too long. It returns the
+ *       decision if there is one, and otherwise raises the primary's <i>fence</i> (the highest
+ *       aborted ballot) to the attempt's ballot.
  * </ol>
  *
  * <h2>Why it is safe</h2>
  *
  * <ul>
- *   <li>Nothing changes a locked key: writes and other transactions are refused, and it does not
- *       expire. So when Commit applies, all that Prepare has seen still holds.
- *   <li>A read waits for a lock with a write, which may have committed. Its retry passes later
- *       locks, because they were taken after the read began. It also waits for a locked key that is
- *       due, which is neither present nor absent until the lock ends.
- *   <li>A Commit with locks needs a ballot above the fence. So of Commit and Abort, the first in
- *       the anchor's log wins, and an abort leaves no record of its own.
- *   <li>A refusal stores nothing. A failed operation is stored in the session like a success, so
- *       all attempts with one number get one answer, and at most one of them has a decision.
- *   <li>A snapshot reads all its groups twice. Equal stamps prove that no key changed in between.
+ *   <li>A locked key cannot change: writes and other transactions are rejected, and the key does
+ *       not expire. Everything that Prepare has read is therefore still valid when Commit is
+ *       applied.
+ *   <li>A read waits for a lock with a pending write, which may have committed. The retried read
+ *       ignores newer locks, because they were taken after the read began. A read also waits for a
+ *       locked key that is past its expiry time, which is neither present nor absent until the lock
+ *       is released.
+ *   <li>A Commit with locks needs a ballot above the fence. Whichever of Commit and Abort comes
+ *       first in the primary's log therefore wins, and an abort needs no per-attempt record.
+ *   <li>A rejected step stores nothing. A failed operation is stored in the session like a success,
+ *       so all attempts with the same sequence number get the same response, and at most one of
+ *       them has a decision.
+ *   <li>A read-only transaction reads all its groups twice. Equal versions prove that no key
+ *       changed in between.
  * </ul>
  *
  * <h2>Failures</h2>
  *
  * <ul>
- *   <li><b>A step comes twice or late.</b> A second Prepare meets the first one's locks, or takes
- *       locks with new numbers, which no decision lists. A second Commit meets the session.
- *   <li><b>The coordinator dies.</b> The resolver lists old locks and decisions, and ends them.
- *       While the anchor's group has no majority, the locks stay.
- *   <li><b>A slot moves.</b> Locks, decisions and fences are records of their slot, and move with
- *       it. A frozen slot refuses every step.
+ *   <li><b>A step is duplicated or delayed.</b> A second Prepare either conflicts with the first
+ *       one's locks, or takes locks with new numbers, which no decision lists. A second Commit is
+ *       deduplicated by the session.
+ *   <li><b>The coordinator fails.</b> The resolver lists old locks and decisions, and finishes
+ *       them. The locks remain while the primary's group has no majority.
+ *   <li><b>A slot migrates.</b> Locks, decisions and fences are records of their slot, and migrate
+ *       with it. A slot rejects every step during the handover.
  *   <li><b>The disk is full.</b> Resolve, Forget and Abort are still accepted.
- *   <li><b>The cluster is restored.</b> The restore ends all locks as the decisions of its cut say.
- *       A coordinator may outlive it, so Commit refuses numbers up to the restore's <i>floor</i>.
- *   <li><b>A group is recovered.</b> It keeps its locks and decisions. If it has lost a step, half
- *       of a transaction can remain.
+ *   <li><b>The cluster is restored.</b> The restore resolves all locks by the decisions in the
+ *       backup's consistent cut. A coordinator may outlive the restore, so Commit rejects lock
+ *       numbers up to the revision at which the restored state begins.
+ *   <li><b>A group is recovered after losing its majority.</b> The group keeps its locks and
+ *       decisions. If it has lost a step, a transaction may remain partially applied.
  * </ul>
  */
 @NullMarked
