@@ -1,6 +1,5 @@
 /**
- * The descriptor of the filled jar. An automatic module cannot ask for SLF4J and the JDK's modules,
- * so Java would leave them out.
+ * The module descriptor of the client's shaded jar. An automatic module could not declare its dependencies on SLF4J and the JDK's modules, so they would not be resolved.
  */
 open module dev.flotilla.client {
   requires java.logging;
@@ -21,7 +20,7 @@ open module dev.flotilla.client {
   exports dev.flotilla.client.opentelemetry;
   exports dev.flotilla.client.shedlock;
 
-  // On the module path, these take the place of META-INF/services.
+  // On the module path, these declarations replace META-INF/services.
   uses dev.flotilla.shaded.grpc.LoadBalancerProvider;
   uses dev.flotilla.shaded.grpc.ManagedChannelProvider;
   uses dev.flotilla.shaded.grpc.NameResolverProvider;

@@ -1,10 +1,10 @@
 package dev.flotilla.client;
 
 /**
- * Result of an add that took effect.
+ * The result of a successful atomic addition to a counter.
  *
  * @param sum the counter's new value
- * @param revision grows with every write of the key
+ * @param revision the key's new revision, which grows with every write of the key
  * @param existed whether the counter existed before
  */
 public record AddResult(long sum, long revision, boolean existed) {}

@@ -24,12 +24,18 @@ import java.util.concurrent.ExecutionException;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Sends each request to a balancer, which checks the caller's rights and limits. */
+/**
+ * The client's connection mode that sends each request through a balancer, which enforces the
+ * caller's permissions and limits, instead of directly to the nodes. The same connection serves the
+ * sharded keys and the etcd-style keyspaces.
+ */
 record BalancerPath(Balancers balancers, BalancerService service) implements ClusterPath {
 
   /**
-   * @throws IllegalArgumentException when no address is a balancer's
-   * @throws NotAppliedException when no balancer of the cluster admits the client
+   * Connects to the balancers and logs in.
+   *
+   * @throws IllegalArgumentException if none of the addresses is a balancer's
+   * @throws NotAppliedException if no balancer of the cluster accepts the client
    */
   static BalancerPath open(
       ConnectionSettings settings,

@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Transaction} has read of one key, and the writes that it keeps for its commit. */
+/** The read set entry and the buffered writes of one key in an optimistic {@link Transaction}. */
 final class BufferedKey {
   final ByteString key;
   private final List<Command> writes = new ArrayList<>();
 
-  /** That the key is still as it was read; null until it has been read. */
+  /** The condition that the key is unchanged since it was read, or null if it has not been read. */
   private @Nullable Condition unchanged;
 
   private Optional<StoredValue> stored = Optional.empty();
@@ -37,7 +37,7 @@ final class BufferedKey {
     return !writes.isEmpty();
   }
 
-  /** Whether {@link #value} needs a read first. */
+  /** Returns whether the key must be read before {@link #value} can be called. */
   boolean needsRead() {
     return !wasRead() && (writes.isEmpty() || !replacesAll(writes.getFirst()));
   }
@@ -54,17 +54,20 @@ final class BufferedKey {
     writes.add(write);
   }
 
-  /** Whether the key's state after this write does not depend on that before. */
+  /** Returns whether the write's result is independent of the key's previous state. */
   private static boolean replacesAll(Command write) {
     return write.hasDelete() || (write.hasPut() && !write.getPut().getKeepTtl());
   }
 
-  /** The operation that tests the read; none if the key was not read. */
+  /** Returns the operation that validates the read, or an empty list if the key was not read. */
   List<Command> check() {
     return unchanged == null ? List.of() : List.of(KeyMessages.check(key, unchanged));
   }
 
-  /** The key's part of the commit. Its first write carries the check, which saves an operation. */
+  /**
+   * Returns this key's operations for the commit. The read validation is attached to the first
+   * write, which saves an operation.
+   */
   List<Command> commit() {
     if (writes.isEmpty()) {
       return check();
@@ -77,9 +80,10 @@ final class BufferedKey {
   }
 
   /**
-   * The value after the writes so far.
+   * Returns the value with the buffered writes applied.
    *
-   * @throws NotAppliedException when an add overflows, or meets a value that is not a number
+   * @throws NotAppliedException if an addition overflows, or is applied to a value that is not a
+   *     number
    */
   Optional<StoredValue> value() {
     Optional<StoredValue> value = stored;
@@ -119,8 +123,10 @@ final class BufferedKey {
   }
 
   /**
-   * @param expiring the value whose expiry stays
-   * @param ttlMillis without one; 0 = no expiry
+   * Returns a value that has not been committed, and so has no revision.
+   *
+   * @param expiring the previous value, if its expiry is to be kept
+   * @param ttlMillis the TTL to use otherwise, or 0 for no expiry
    */
   private static StoredValue unwritten(
       ByteString bytes, Optional<StoredValue> expiring, long ttlMillis) {

@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
 /**
- * A put or delete of a key.
+ * A put or delete of a key, as reported by a watch.
  *
  * {@snippet :
  * for (Change change : client.keyspace().watch("config/").next(Duration.ofSeconds(10))) {
@@ -25,9 +25,9 @@ public sealed interface Change {
   String key();
 
   /**
-   * The revision of the change. All changes of one transaction in a {@link Keyspace}, or of one
-   * expired lease, share it. In a {@link ShardedWatch}, an expiry carries the revision of the value
-   * that expired.
+   * The revision of the change. In a {@link Keyspace} (an etcd-style set of keys), all changes of
+   * one transaction, or of one expired lease, have the same revision. In a {@link ShardedWatch}, an
+   * expiry carries the revision of the value that expired.
    *
    * {@snippet :
    * for (Change change : client.keyspace().watch("config/").next(Duration.ofSeconds(10))) {

@@ -13,9 +13,16 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** A place in the queue of a lock or an election: a lease, and a {@link Contender} that uses it. */
+/**
+ * An entry in the wait queue of a distributed lock or leader election, following etcd's lock
+ * recipe. The entry is a key attached to a lease, and each waiter watches its predecessor's key.
+ * This class owns the lease and executes the steps that a {@link Contender} prescribes.
+ */
 final class Claim implements AutoCloseable {
-  /** How often a waiter checks its lease, and a holder its key. */
+  /**
+   * The interval at which a waiter checks its lease, and a lock holder checks that its key still
+   * exists.
+   */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final KeyspaceCalls calls;
@@ -30,16 +37,17 @@ final class Claim implements AutoCloseable {
   }
 
   /**
-   * Waits until this process is the holder. If the lease ends while it waits, it queues again.
+   * Waits until the lock is acquired. If the lease expires in the meantime, a new entry is queued.
    *
-   * @return empty on timeout; the claim is then removed from the queue
+   * @return the entry that holds the lock, or empty on timeout, in which case the entry is removed
+   *     from the queue
    */
   static Optional<Claim> await(
       KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl, Duration timeout) {
     try {
       return acquire(calls, name, value, ttl, timeout);
     } catch (UnknownOutcomeException e) {
-      // Whatever was written goes with its lease, so the lock is certainly not held.
+      // Any key that was written is deleted with its lease, so the lock is certainly not held.
       throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(e.getMessage()));
     }
   }
@@ -130,7 +138,8 @@ final class Claim implements AutoCloseable {
   }
 
   /**
-   * An operator may delete the key. The lease then lives on, but the next contender has the lock.
+   * Periodically checks that the holder's key still exists. If an operator deletes the key, the
+   * lease stays alive although the lock has passed to the next waiter.
    */
   private void checkKey() {
     if (isHeld()) {
@@ -168,7 +177,11 @@ final class Claim implements AutoCloseable {
     return lease.ended();
   }
 
-  /** Replaces the value, if the place is still held. */
+  /**
+   * Replaces the value of the entry's key, as etcd's {@code Proclaim} does.
+   *
+   * @throws NotAppliedException if the entry no longer exists
+   */
   void put(ByteString value) {
     if (!calls.commit(LockKeys.proclaim(contender.key(), token(), value)).getTxn().getSucceeded()) {
       throw new NotAppliedException(Outcome.Reason.CONDITION, "the leadership is lost");

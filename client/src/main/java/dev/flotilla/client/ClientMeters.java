@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Request metrics for Micrometer, in its global registry. Loaded only if Micrometer is on the class
- * path.
+ * Reports the client's request metrics to Micrometer's global registry. This class is loaded only
+ * if Micrometer is on the class path.
  */
 final class ClientMeters implements RouterEvents {
   private static final String TASK_FAILURES = "flotilla.client.task.failures";
@@ -49,7 +49,7 @@ final class ClientMeters implements RouterEvents {
               .tag("reason", reason.text())
               .register(registry));
     }
-    // Micrometer warns when a second client of the process registers it again.
+    // The counter is process-wide, and Micrometer warns if a second client registers it again.
     if (registry.find(TASK_FAILURES).functionCounter() == null) {
       countTaskFailures(registry);
     }

@@ -43,9 +43,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Connections and threads. Clients derived by {@link FlotillaClient#withTimeout} share them. */
+/**
+ * The connections and threads behind a {@link FlotillaClient}, shared with the clients that {@link
+ * FlotillaClient#withTimeout} derives. Traces, sends and awaits requests, each of which addresses
+ * either the sharded keys or a keyspace (an etcd-compatible MVCC store in one Raft group).
+ */
 final class ClientRuntime implements AutoCloseable {
-  /** Extra time for an answer after its deadline. */
+  /** How long a blocking call keeps waiting for a response after its deadline. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Network network;
@@ -69,7 +73,7 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * Finds the cluster.
+   * Starts the threads and discovers the cluster.
    *
    * @throws IllegalArgumentException when an address is malformed
    * @throws NotAppliedException when no cluster is found
@@ -106,7 +110,7 @@ final class ClientRuntime implements AutoCloseable {
     this.transactionRuns = new AttemptQueue(timer, path.keys()::distanceNanos);
   }
 
-  /** The network has one loop, so tasks run one after another. */
+  /** Runs a task on the network's only event loop, so tasks never run concurrently. */
   private void onLoop(Runnable task) {
     try {
       network.nextLoop().execute(task);
@@ -167,7 +171,8 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Starts requests together, so that their writes can share commands. */
   List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
-    // A caller's numbers depend on the positions, so its writes start in turn with the reads.
+    // Caller-supplied sequence numbers follow the positions in the list, so with an identity the
+    // writes start one by one, in order with the reads.
     List<KvRequest> writes =
         options.identity() == null
             ? requests.stream().filter(KvRequest::command).toList()
@@ -206,7 +211,10 @@ final class ClientRuntime implements AutoCloseable {
     return untilClosed(command, answer, answer::complete);
   }
 
-  /** Completes the answer when the client is closed, at the latest. */
+  /**
+   * Returns {@code answer}, and calls {@code abandon} if the client closes before the future
+   * completes.
+   */
   private <A> CompletableFuture<A> untilClosed(
       boolean command, CompletableFuture<A> answer, Consumer<KvAnswer.Failed> abandon) {
     if (!answer.isDone()) {
@@ -220,7 +228,7 @@ final class ClientRuntime implements AutoCloseable {
     return answer;
   }
 
-  /** Completes the future when the client is closed, at the latest. */
+  /** Completes the future when the client closes, unless the future is already done. */
   void endWithClient(CompletableFuture<Void> end) {
     untilClosed(false, end, closing -> end.complete(null));
   }
@@ -230,8 +238,10 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * @param name of the group; null = the first
-   * @throws NotAppliedException when the cluster has none
+   * Returns the id of the group that stores a keyspace.
+   *
+   * @param name the group's name, or null for the first keyspace
+   * @throws NotAppliedException when the cluster has no such keyspace
    */
   int keyspace(@Nullable String name) {
     for (GroupView group : path.keys().layout().groups()) {
@@ -246,7 +256,7 @@ final class ClientRuntime implements AutoCloseable {
             + (name == null ? ", which would hold these keys" : " named " + name));
   }
 
-  /** Names of the groups with users' keys that do not answer a probe in time. */
+  /** Returns the names of the groups that store user data and do not respond to a probe in time. */
   List<String> unavailableGroups(CallOptions options) {
     checkMayBlock();
     CompletableFuture<Boolean> learned = path.learnGroups(options);
@@ -255,7 +265,7 @@ final class ClientRuntime implements AutoCloseable {
             untilClosed(false, learned, closing -> learned.complete(false)), options, why -> false);
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
     for (GroupView group : path.keys().groups()) {
-      // No request needs a group that is still being founded, or has given all its slots away.
+      // No request needs a group that is still bootstrapping, or has given all its slots away.
       if (!group.isMeta() && (group.kind() == GroupKind.MVCC || group.slots() > 0)) {
         failed.put(
             group.name(),
@@ -270,7 +280,7 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * The position of a watch on sharded keys that begins now.
+   * Returns the position of a watch on sharded keys that begins now.
    *
    * @throws NotAppliedException when a group did not answer in time
    */
@@ -356,7 +366,8 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * Call before a blocking operation sends anything, so that a refused one has no effect.
+   * Checks that the current thread may block. Call this before a blocking operation sends anything,
+   * so that a rejected operation has no effect.
    *
    * @throws IllegalStateException on the client's own threads, where waiting would deadlock
    */
@@ -367,7 +378,6 @@ final class ClientRuntime implements AutoCloseable {
     }
   }
 
-  /** Waits for an outcome. */
   <T> Outcome<T> await(
       Request<T> request, CompletableFuture<Outcome<T>> outcome, CallOptions options) {
     return await(

@@ -13,32 +13,42 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * How requests reach the cluster: directly, or through balancers. Thread-safe and never blocks.
- * Futures always complete normally.
+ * The transport by which a client's requests reach the cluster: directly to the nodes, or through
+ * balancers. Implementations are thread-safe and never block, and their futures always complete
+ * normally.
  */
 interface ClusterPath extends PagedScan, AutoCloseable {
   /** The controls of a watch that has started. */
   record OpenWatch(Runnable resume, Runnable close) {}
 
+  /** Returns the service for the sharded keys. */
   KvService keys();
 
+  /** Returns the service for keyspaces (etcd-compatible MVCC stores, each in one Raft group). */
   MvccService keyspaces();
 
   /** Reads a value of any size. */
   CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options);
 
-  /** Completes with whether the groups of {@link #keys} are the current ones. */
+  /** Refreshes the list of groups in {@link #keys}, and completes with whether that succeeded. */
   CompletableFuture<Boolean> learnGroups(CallOptions options);
 
-  /** The position of a watch that begins now. Completing the future ends the search. */
+  /**
+   * Queries the position (one log index per group) of a watch that starts now. The caller may
+   * complete the future to cancel the query.
+   */
   CompletableFuture<Outcome<WatchPosition>> position(KeyInterval range, CallOptions options);
 
+  /** Returns the outcome of a {@link #position} query that has timed out. */
   static Outcome<WatchPosition> noPosition() {
     return new Outcome.NotApplied<>(
         Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
   }
 
-  /** Has a delete by prefix authorised and audited. Completes with the refusal, if there is one. */
+  /**
+   * Requests authorisation and an audit record for a delete by prefix. Completes with the
+   * rejection, if there is one.
+   */
   CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
       KeyInterval prefix, CallOptions options);
 

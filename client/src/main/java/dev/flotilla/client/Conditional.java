@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * FlotillaClient#submit} completes with {@link Outcome.Reason#CONDITION}.
  */
 public final class Conditional<T> extends Request<T> {
-  /** A check or a read, which outside a transaction is sent as a transaction of its own. */
+  /**
+   * The check or read that this request wraps in a single-operation transaction, or null for any
+   * other request. Inside a larger transaction the operation is used unwrapped.
+   */
   private final @Nullable Command wrapped;
 
   Conditional(KvRequest operation, Function<KvAnswer, T> reader) {
@@ -28,7 +31,9 @@ public final class Conditional<T> extends Request<T> {
   }
 
   /**
-   * @param reader gets the answer of this one operation
+   * Creates a request for one conditional operation.
+   *
+   * @param reader converts the operation's response to the result
    */
   static <T> Conditional<T> of(Command op, Function<KvAnswer, T> reader) {
     if (!CommandOperation.of(op).onlyReads()) {

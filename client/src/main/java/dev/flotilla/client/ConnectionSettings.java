@@ -10,12 +10,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link FlotillaClientBuilder} has collected.
+ * The connection settings collected by a {@link FlotillaClientBuilder}.
  *
- * @param clusterId null = any cluster
- * @param timeout for finding the cluster
- * @param files null = the client has no certificate
- * @param authorities to trust without a certificate; null = the system's
+ * @param clusterId the expected cluster id, or null to accept any cluster
+ * @param timeout the time allowed for discovering the cluster
+ * @param files the client's TLS files, or null if the client has no certificate
+ * @param authorities the certificate authorities that a client without a certificate trusts, or
+ *     null for the system's
  */
 record ConnectionSettings(
     List<String> addresses,
@@ -26,7 +27,10 @@ record ConnectionSettings(
     @Nullable Supplier<String> token,
     boolean throughBalancers) {
 
-  /** Whether that was asked for, or the client has nothing that a node would accept. */
+  /**
+   * Returns whether requests go through balancers, either because the application chose so or
+   * because the client has no credentials that a node accepts.
+   */
   boolean usesBalancers(@Nullable Credentials credentials) {
     List<CertificateIdentity> own = credentials == null ? List.of() : credentials.identities();
     boolean user =

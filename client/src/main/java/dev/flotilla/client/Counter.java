@@ -5,9 +5,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A 64-bit number under a key; 0 while the key is absent. Each change is one replicated operation,
- * so concurrent callers never conflict. Immutable and thread-safe. Calls fail with a {@link
- * FlotillaException} as those of {@link FlotillaClient} do.
+ * A 64-bit counter stored under a key, which reads as 0 while the key is absent. Each change is one
+ * replicated operation, so concurrent callers never conflict. Immutable and thread-safe. Calls fail
+ * with a {@link FlotillaException} as those of {@link FlotillaClient} do.
  */
 public final class Counter {
   private final FlotillaClient client;
@@ -21,8 +21,8 @@ public final class Counter {
   }
 
   /**
-   * A counter that returns to 0 this long after its first change. Later changes do not extend the
-   * time.
+   * Returns a counter that resets to 0 this long after its first change. Later changes do not
+   * extend the time.
    *
    * {@snippet :
    * Counter calls = client.counter("calls/alice").ttl(Duration.ofMinutes(1));
@@ -33,7 +33,7 @@ public final class Counter {
   }
 
   /**
-   * Reads the number.
+   * Returns the counter's current value.
    *
    * {@snippet :
    * long visits = client.counter("visits").get();
@@ -52,7 +52,7 @@ public final class Counter {
   }
 
   /**
-   * Adds, and returns the sum.
+   * Adds {@code delta} and returns the new value.
    *
    * {@snippet :
    * long stock = client.counter("stock").add(20);

@@ -41,9 +41,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends each request to the node that leads its group. */
+/**
+ * The transport that bypasses balancers and sends each request to the leader of its group. It keeps
+ * the cluster's layout (the groups, their members and the owner of each slot) current by following
+ * the metadata group.
+ */
 final class DirectPath implements ClusterPath {
-  /** For the requests of open watches, which repeat them for as long as it takes. */
+  /** The options for the requests of open watches, which retry indefinitely after a timeout. */
   private static final CallOptions WATCH_CALL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
 
   private final GrpcConnections connections;
@@ -83,6 +87,8 @@ final class DirectPath implements ClusterPath {
   }
 
   /**
+   * Discovers the cluster and connects to it.
+   *
    * @throws IllegalArgumentException when an address is malformed
    * @throws ExecutionException when no cluster is found
    */
@@ -103,7 +109,10 @@ final class DirectPath implements ClusterPath {
     }
   }
 
-  /** With sources of its own, so that no HTTP client and its threads stay in between. */
+  /**
+   * Repeats the discovery and then closes the sources, so that no HTTP client and its threads stay
+   * alive between discoveries.
+   */
   private CompletableFuture<Layout> discoverAgain(
       LayoutSources sources, RouterEnvironment environment) {
     return Discovery.askOnce(
@@ -133,7 +142,7 @@ final class DirectPath implements ClusterPath {
 
   @Override
   public CompletableFuture<Boolean> learnGroups(CallOptions options) {
-    return CompletableFuture.completedFuture(true); // the router follows them
+    return CompletableFuture.completedFuture(true); // the router tracks group changes
   }
 
   @Override

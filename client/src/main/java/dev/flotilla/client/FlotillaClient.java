@@ -31,18 +31,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Blocking calls return the value, or throw a {@link FlotillaException} whose type says whether
  * the request may have taken effect. {@link #submit} never throws for that: it completes with an
- * {@link Outcome}. A condition that does not hold is an answer, not an error.
+ * {@link Outcome}. A condition that does not hold is a normal result, not an error.
  *
- * <p>With a {@linkplain FlotillaClientBuilder#token(String) token} it talks to balancers only, and
- * has the rights of the token's user.
+ * <p>With a {@linkplain FlotillaClientBuilder#token(String) token} the client talks to balancers
+ * only, and has the permissions of the token's user.
  *
  * <p>One client per process is enough. It is thread-safe, and sends concurrent requests in batches.
  */
 public final class FlotillaClient implements AutoCloseable {
-  /** Limit of concurrent requests of one {@link #executeAll}. */
+  /** The maximum number of concurrent requests of one {@link #executeAll}. */
   private static final int MAX_IN_FLIGHT = 1_000;
 
-  /** As for the header {@code X-Client-Id}. */
+  /** The maximum length of a caller's name, the same as for the HTTP header {@code X-Client-Id}. */
   private static final int MAX_NAME_CHARS = 256;
 
   static {
@@ -107,19 +107,20 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Returns a client for one write that the caller may send again, even from another process: with
-   * the same name and number it takes effect once, and each attempt gets the same answer. A new
-   * write needs a new number; another write with an old number is refused. Without an identity,
-   * only the client's own retries take effect once. After an unknown outcome, a refusal as
-   * unavailable says nothing about the earlier attempt, so keep the number.
+   * Returns a client for one idempotent write, which the caller may resend even from another
+   * process. With the same name and sequence number the write takes effect once, and each attempt
+   * gets the same result. A new write needs a new number; a different write with an old number is
+   * rejected. Without an identity, only the client's internal retries are deduplicated. After an
+   * unknown outcome, an {@code UNAVAILABLE} failure does not settle the earlier attempt, so keep
+   * the number.
    *
    * {@snippet :
    * long stock = client.withIdentity("orders-7c1f0a52-9f1e", 4711).add("stock", -1);
    * }
    *
-   * @param name of the caller, unique in the cluster and secret: another client with this name can
-   *     use up its sequence numbers
-   * @param seq number of the write, 1 or more
+   * @param name the caller's name, which must be unique in the cluster and secret: another client
+   *     with this name can use up its sequence numbers
+   * @param seq the write's sequence number, 1 or more
    */
   public FlotillaClient withIdentity(String name, long seq) {
     if (name.isEmpty() || name.length() > MAX_NAME_CHARS || name.contains("\n")) {
@@ -131,7 +132,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Reads a key; empty when it is absent.
+   * Returns the value of a key, or empty if the key is absent.
    *
    * {@snippet :
    * String greeting = client.get("greeting").map(StoredValue::text).orElse("nobody said hello");
@@ -159,7 +160,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Deletes a key; no error when it is absent.
+   * Deletes a key if it exists.
    *
    * {@snippet :
    * boolean existed = client.delete("greeting");
@@ -194,7 +195,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Deletes every sharded key, like {@link #deletePrefix}. The keys of a {@link Keyspace} stay.
+   * Deletes every sharded key, like {@link #deletePrefix}. The keys of a {@link Keyspace} are not
+   * affected.
    *
    * {@snippet :
    * long deleted = client.deleteAll();
@@ -205,7 +207,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Deletes a key and returns its last value, in one step; see {@link Request#getAndDelete}.
+   * Atomically deletes a key and returns its last value; see {@link Request#getAndDelete}.
    *
    * {@snippet :
    * Optional<StoredValue> invitation = client.getAndDelete("invitation:x7f");
@@ -220,7 +222,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Gives a key a new time to live; no error when it is absent.
+   * Sets a new time to live for a key if it exists.
    *
    * {@snippet :
    * boolean alive = client.touch("session:7", Duration.ofMinutes(30));
@@ -235,7 +237,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Reads a key and gives it a new time to live, in one step; see {@link Request#getAndTouch}.
+   * Atomically reads a key and sets a new time to live; see {@link Request#getAndTouch}.
    *
    * {@snippet :
    * Optional<StoredValue> session = client.getAndTouch("session:7", Duration.ofMinutes(30));
@@ -250,7 +252,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Adds to a counter in one step; an absent key counts from 0.
+   * Atomically adds to a counter. An absent key counts as 0.
    *
    * {@snippet :
    * long visits = client.add("visits", 1);
@@ -265,7 +267,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * The counter under a key. Sends nothing.
+   * Returns the counter stored under a key, without sending a request.
    *
    * {@snippet :
    * boolean allowed = client.counter("calls/alice").ttl(Duration.ofMinutes(1)).incrementUpTo(100);
@@ -290,7 +292,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * All keys of a scan with options, from its first page on.
+   * Streams all keys that a scan request selects, fetching pages on demand.
    *
    * {@snippet :
    * client.scan(Request.scan("user:").withValues()).forEach(System.out::println);
@@ -332,7 +334,7 @@ public final class FlotillaClient implements AutoCloseable {
    * }
    *
    * @param position from {@link ShardedWatch#position}, or the id of an event from a balancer
-   * @throws IllegalArgumentException when it is not a position
+   * @throws IllegalArgumentException when the position is malformed
    */
   public ShardedWatch watch(String prefix, String position) {
     return watch(
@@ -392,8 +394,8 @@ public final class FlotillaClient implements AutoCloseable {
    *     client.executeAll(List.of(Request.put("a", "1"), Request.put("b", "2")));
    * }
    *
-   * @return the outcomes, in the order of the requests. With an identity, the requests use its
-   *     number and the following ones.
+   * @return the outcomes, in the order of the requests. After {@link #withIdentity}, the requests
+   *     use consecutive sequence numbers, starting with the given one.
    */
   public <T> List<Outcome<T>> executeAll(List<? extends Request<T>> requests) {
     cluster.checkMayBlock();
@@ -446,10 +448,10 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Runs a function as a transaction over any sharded keys, and returns its result. Its writes take
-   * effect together, and only if nothing that it has read has changed. Otherwise it runs again,
-   * until the timeout, so it should have no other effects. Calls of this client within it are not
-   * part of the transaction.
+   * Runs a function as an optimistic transaction over any sharded keys, and returns its result. The
+   * writes commit atomically, and only if nothing that the function read has changed. Otherwise the
+   * function is retried until the timeout, so it should have no side effects. Calls to this client
+   * from within the function are not part of the transaction.
    *
    * {@snippet :
    * String moved = client.transact(tx -> {
@@ -460,14 +462,14 @@ public final class FlotillaClient implements AutoCloseable {
    * });
    * }
    *
-   * <p>Two reads of one run may see different instants. A result or an exception leaves only after
-   * the reads have been checked. After an exception nothing is written.
+   * <p>Two reads of one attempt may see different points in time. A result or an exception reaches
+   * the caller only after the reads have been validated. After an exception nothing is written.
    *
-   * @throws NotAppliedException when nothing was written, also with {@link #withIdentity}: another
-   *     run may write something else, so a number cannot stand for it
-   * @throws UnknownOutcomeException when all writes took effect or none; it does not run again.
-   *     Calling it again is safe if the function writes a marker key, and stops when it finds one
-   * @throws IllegalStateException within the function of another transaction
+   * @throws NotAppliedException when nothing was written, and always after {@link #withIdentity}: a
+   *     retry may write something else, so a sequence number cannot identify the transaction
+   * @throws UnknownOutcomeException when either all writes or none took effect; the function is not
+   *     retried. Another call is safe if the function writes a marker key, and stops if that exists
+   * @throws IllegalStateException when called from the function of another transaction
    */
   public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
     cluster.checkMayBlock();
@@ -476,16 +478,16 @@ public final class FlotillaClient implements AutoCloseable {
 
   /**
    * Like {@link #transact}, without waiting. The function runs on a virtual thread and may block.
-   * The future completes exceptionally only with an exception of the function's own. Cancelling it
-   * stops the transaction before its next request. {@code cancel} returns true only if nothing was
-   * written; after false, the future tells the outcome. {@code orTimeout} stops it too, but a
-   * commit that was sent by then may take effect.
+   * The future completes exceptionally only with an exception that the function itself throws.
+   * Cancelling the future stops the transaction before its next request. {@code cancel} returns
+   * true only if nothing was written; after false, the future reports the outcome. {@code
+   * orTimeout} stops it too, but a commit that was sent by then may take effect.
    *
    * {@snippet :
    * client.transactAsync(tx -> tx.getAll("ann", "bob")).thenAccept(System.out::println);
    * }
    *
-   * @throws NotAppliedException with {@link #withIdentity}
+   * @throws NotAppliedException when this client was returned by {@link #withIdentity}
    */
   public <T extends @Nullable Object> CompletableFuture<Outcome<T>> transactAsync(
       Function<Transaction, T> function) {
@@ -493,7 +495,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Returns the keyspace for configuration, service discovery, locks and elections.
+   * Returns the first keyspace (an etcd-compatible MVCC store in one Raft group), for
+   * configuration, service discovery, locks and elections.
    *
    * {@snippet :
    * Lock lock = client.keyspace().lock("jobs/nightly");
@@ -506,7 +509,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * One of several keyspaces, by the name of its group.
+   * Returns the keyspace that is stored in the named group.
    *
    * {@snippet :
    * Lock lock = client.keyspace("jobs").lock("nightly");

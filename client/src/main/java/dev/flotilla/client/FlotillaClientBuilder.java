@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Settings for {@link FlotillaClient#connect}. */
+/** Configures and connects a {@link FlotillaClient}. */
 public final class FlotillaClientBuilder {
   static final Duration MAX_TIMEOUT = Duration.ofMinutes(10);
 
@@ -37,8 +37,8 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * How long a request may take, retries included. By default 5 seconds: an election takes less
-   * than one.
+   * Sets how long a request may take, including retries. The default is 5 seconds; a leader
+   * election takes less than a second.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -54,7 +54,7 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * How long {@link #connect} tries to find the cluster. By default 10 seconds.
+   * Sets how long {@link #connect} tries to find the cluster. The default is 10 seconds.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -70,8 +70,8 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * Connects to the cluster with this id only, so that a wrong address fails at once. By default
-   * the client accepts any cluster.
+   * Connects to the cluster with this id only, so that a wrong address fails immediately. By
+   * default the client accepts any cluster.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -85,8 +85,8 @@ public final class FlotillaClientBuilder {
 
   /**
    * Connects with TLS, which a cluster with certificates requires. {@code flotilla cert create
-   * client/NAME} creates the files. The client reloads them when they change. With a certificate
-   * for {@code user/NAME} it goes {@link #throughBalancers}.
+   * client/NAME} creates the files. The client reloads them when they change. A certificate for
+   * {@code user/NAME} implies {@link #throughBalancers}.
    *
    * {@snippet :
    * Path tls = Path.of("tls");
@@ -108,9 +108,9 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * Trusts these certificate authorities at {@code https://} addresses, instead of the system's. It
-   * is for a client with a {@link #token(String)} and no certificate, which goes {@link
-   * #throughBalancers}. The file is read once.
+   * Trusts these certificate authorities at {@code https://} addresses, instead of the system's.
+   * This method is for a client with a {@link #token(String)} and no certificate, and implies
+   * {@link #throughBalancers}. The file is read once.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -129,8 +129,8 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * Logs in with a user's token or a JSON Web Token. The client then goes {@link
-   * #throughBalancers}, and has that user's rights and limits.
+   * Authenticates with a user's token or a JSON Web Token, which implies {@link #throughBalancers}.
+   * The client has that user's permissions and limits.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -152,8 +152,8 @@ public final class FlotillaClientBuilder {
    *     FlotillaClient.builder("http://127.0.0.1:8080").token(() -> System.getProperty("jwt")).connect();
    * }
    *
-   * @param current is asked before each HTTP request, by several threads, so it should keep the
-   *     token in memory
+   * @param current supplies the token; called before each HTTP request, by several threads, so it
+   *     should keep the token in memory
    */
   public FlotillaClientBuilder token(Supplier<String> current) {
     token = Objects.requireNonNull(current, "the token is null");
@@ -162,8 +162,8 @@ public final class FlotillaClientBuilder {
 
   /**
    * Sends all requests to the balancers among the addresses, and none to a node. The client stays
-   * with one balancer until it fails; a write that is repeated at another takes effect once. A
-   * token or a user's certificate implies this.
+   * with one balancer until it fails; a write that is retried at another balancer takes effect
+   * once. A token or a user's certificate implies this.
    *
    * {@snippet :
    * FlotillaClient client =
@@ -178,8 +178,8 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * Makes a span of each request within a trace. Through a balancer that sends traces too, its span
-   * follows below. By default nothing is traced.
+   * Sets the tracer that creates a span for each request made within a trace. A balancer that also
+   * exports traces adds a child span. By default nothing is traced.
    *
    * {@snippet :
    * var openTelemetry = io.opentelemetry.api.GlobalOpenTelemetry.get();
@@ -195,7 +195,7 @@ public final class FlotillaClientBuilder {
   }
 
   /**
-   * Finds the cluster.
+   * Discovers the cluster and returns a connected client.
    *
    * {@snippet :
    * FlotillaClient client = FlotillaClient.builder("127.0.0.1:7001").connect();
@@ -218,6 +218,8 @@ public final class FlotillaClientBuilder {
   }
 
   /**
+   * Validates a timeout and converts it to nanoseconds.
+   *
    * @throws IllegalArgumentException when the timeout is not positive or more than 10 minutes
    */
   static long nanos(Duration timeout) {

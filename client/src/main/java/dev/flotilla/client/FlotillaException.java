@@ -1,7 +1,7 @@
 package dev.flotilla.client;
 
 /**
- * Thrown by blocking calls that have no result. The subclass says whether the request may have
+ * Thrown when a blocking call of the client fails. The subclass says whether the request may have
  * taken effect.
  */
 public abstract sealed class FlotillaException extends RuntimeException

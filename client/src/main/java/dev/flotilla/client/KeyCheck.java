@@ -5,8 +5,8 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.operation.Conditions;
 
 /**
- * A key that a transaction depends on and does not change. It becomes a request with its condition.
- * The result is the key's revision, which is 0 for an absent key.
+ * Builds a transaction's condition on a key that the transaction does not change. Each method
+ * returns a request whose result is the key's revision, or 0 if the key is absent.
  */
 public final class KeyCheck {
   private final ByteString key;
@@ -16,7 +16,7 @@ public final class KeyCheck {
   }
 
   /**
-   * The key must be absent.
+   * Requires the key to be absent.
    *
    * {@snippet :
    * client.execute(Request.txn(Request.check("closed").ifAbsent(), Request.add("orders", 1)));
@@ -27,7 +27,7 @@ public final class KeyCheck {
   }
 
   /**
-   * The key must be present.
+   * Requires the key to be present.
    *
    * {@snippet :
    * client.execute(Request.txn(Request.check("user:7").ifPresent(), Request.put("cart:7", "")));
@@ -38,7 +38,7 @@ public final class KeyCheck {
   }
 
   /**
-   * The key must have this revision, as a lock does while its holder has it.
+   * Requires the key to have this revision, for example to check that a lock is still held.
    *
    * {@snippet :
    * long token = client.execute(Request.put("lock", "me").ifAbsent()).orElseThrow().revision();
@@ -50,7 +50,8 @@ public final class KeyCheck {
   }
 
   /**
-   * The key must have this {@linkplain StoredValue#changeRevision change revision}; 0 = absent.
+   * Requires the key to have this {@linkplain StoredValue#changeRevision change revision} (a
+   * revision that a new time to live also raises), or to be absent if the argument is 0.
    *
    * {@snippet :
    * long seen = client.get("price").map(StoredValue::changeRevision).orElse(0L);

@@ -17,7 +17,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Builds the messages of {@link Request}s; kv.proto explains their fields. Arrays are not copied.
+ * Builds the protobuf messages of {@link Request}s; kv.proto explains their fields. Arrays are not
+ * copied.
  */
 final class KeyMessages {
   private KeyMessages() {}
@@ -49,7 +50,10 @@ final class KeyMessages {
     return new KvRequest.Write(Command.newBuilder().setTouch(touch));
   }
 
-  /** Both bounds are always sent: a session recognises a retry only if it has the same fields. */
+  /**
+   * Builds an unbounded add. Both bounds are always sent, because the server deduplicates a retry
+   * only if it has the same fields.
+   */
   static Add.Builder add(byte[] key, long delta) {
     return Add.newBuilder()
         .setKey(unsafeWrap(key))
@@ -62,7 +66,7 @@ final class KeyMessages {
     return new KvRequest.Write(Command.newBuilder().setAdd(add));
   }
 
-  /** A read as an operation of a transaction. */
+  /** Builds the read operation of a transaction. */
   static Command read(ByteString key) {
     return Command.newBuilder().setRead(Read.newBuilder().setKey(key)).build();
   }
@@ -93,9 +97,9 @@ final class KeyMessages {
     return Conditions.changeRevisionIs(changeRevision);
   }
 
-  /** Rejects 0, which means "no expiry" on the wire. */
+  /** Converts a time to live to milliseconds. Rejects 0, which means "no expiry" on the wire. */
   static long millis(Duration timeToLive) {
-    long millis = TimeUnit.MILLISECONDS.convert(timeToLive); // the group refuses what is too long
+    long millis = TimeUnit.MILLISECONDS.convert(timeToLive); // the server checks the upper limit
     if (millis < 1) {
       throw new IllegalArgumentException(
           "a time to live must be a millisecond or more: " + timeToLive);

@@ -4,10 +4,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One page of a scan.
+ * A page of scan results.
  *
- * @param keys may be fewer than the limit, or none
- * @param cursor start of the next page, for {@link Request.Scan#after}; empty on the last page
+ * @param keys the keys, which may be fewer than the limit, or none
+ * @param cursor the start of the next page, for {@link Request.Scan#after}, or empty on the last
+ *     page
  */
 public record KeyPage(List<StoredKey> keys, Optional<String> cursor) {
   public KeyPage {

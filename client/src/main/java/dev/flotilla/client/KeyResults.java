@@ -7,12 +7,14 @@ import dev.flotilla.client.routing.scan.ScanCursor;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Turns the router's answers into the results that users see. */
+/** Converts the router's responses to the result types of the public API. */
 final class KeyResults {
   private KeyResults() {}
 
   /**
-   * @param decoder gets the answer if the request took effect
+   * Converts a response to an outcome.
+   *
+   * @param decoder extracts the result if the request took effect
    */
   static <T> Outcome<T> outcome(KvRequest request, KvAnswer answer, Function<KvAnswer, T> decoder) {
     return switch (answer.outcome()) {
@@ -38,7 +40,9 @@ final class KeyResults {
   }
 
   /**
-   * @param ttlMillis -1 = no expiry
+   * Returns the value from a get-and-touch or get-and-delete, or empty if the key was absent.
+   *
+   * @param ttlMillis the value's time to live, or -1 if there is none
    */
   static Optional<StoredValue> returned(KvAnswer answer, long ttlMillis) {
     return answer instanceof KvAnswer.Returned returned

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A small, ordered keyspace with history, for configuration, service discovery, locks and
- * elections. It is separate from the sharded keys of {@link FlotillaClient#get} and {@link
+ * A small, ordered key-value store with MVCC history, for configuration, service discovery, locks
+ * and elections. It is separate from the sharded keys of {@link FlotillaClient#get} and {@link
  * FlotillaClient#put}. etcd's clients see the same keys at the balancer's port 2379.
  *
  * {@snippet :
@@ -26,7 +26,9 @@ import java.util.Optional;
  * <p>All methods block and throw a {@link FlotillaException} like those of the client.
  */
 public final class Keyspace {
-  /** A process that is paused for longer loses its locks. */
+  /**
+   * The TTL of the lease behind a lock or election. A process that pauses longer loses its locks.
+   */
   private static final Duration CLAIM_TTL = Duration.ofSeconds(10);
 
   private static final Duration FOREVER = Duration.ofDays(36_500);
@@ -45,7 +47,7 @@ public final class Keyspace {
   }
 
   /**
-   * Reads a key; empty when it is absent.
+   * Returns the entry of a key, or empty if the key is absent.
    *
    * {@snippet :
    * Optional<KeyspaceEntry> limit = client.keyspace().get("config/limit");
@@ -57,7 +59,7 @@ public final class Keyspace {
   }
 
   /**
-   * All keys that begin with a prefix, in order and as of one moment.
+   * Returns all keys that begin with a prefix, in order and as of one revision.
    *
    * {@snippet :
    * List<KeyspaceEntry> services = client.keyspace().list("services/");
@@ -169,7 +171,7 @@ public final class Keyspace {
    * Optional<Lock> lock = client.keyspace().lock("jobs/nightly", Duration.ZERO);
    * }
    *
-   * @param timeout zero = take it only if it is free
+   * @param timeout how long to wait, or zero to take the lock only if it is free
    * @return empty when the lock was not acquired in time
    */
   public Optional<Lock> lock(String name, Duration timeout) {
@@ -192,7 +194,7 @@ public final class Keyspace {
   }
 
   /**
-   * The leader's entry, with the value it proclaimed; empty when there is none.
+   * Returns the leader's entry, with the value it proclaimed, or empty if there is no leader.
    *
    * {@snippet :
    * Optional<String> leader = client.keyspace().leader("scheduler").map(KeyspaceEntry::text);

@@ -26,11 +26,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sends requests to one group: keyspace operations, and history reads for watches. Blocking calls
- * throw a {@link FlotillaException}.
+ * Sends the requests for one keyspace (an etcd-compatible MVCC store in one Raft group), including
+ * the history reads of its watches. Blocking calls throw a {@link FlotillaException} on failure.
  */
 final class KeyspaceCalls {
-  /** Pause after a request that failed at once. */
+  /** The delay before a failed request is retried. */
   private static final long RETRY_NANOS = 50_000_000L;
 
   private static final String LEASE_ENDED = "the lease has ended";
@@ -57,14 +57,14 @@ final class KeyspaceCalls {
     return LEASE_ENDED.equals(failure.getMessage());
   }
 
-  /** Completes the future when the client is closed, at the latest. */
+  /** Completes the future when the client closes, unless the future is already done. */
   void endWithClient(CompletableFuture<Void> end) {
     cluster.endWithClient(end);
   }
 
   /**
-   * Whether the failure is temporary. If so, pauses briefly to avoid a busy retry loop. Returns
-   * false when the thread is interrupted or the client is closed.
+   * Returns whether the failure is temporary. If so, pauses briefly to avoid a busy retry loop.
+   * Returns false when the thread is interrupted or the client is closed.
    */
   boolean mayRetry(FlotillaException failure) {
     boolean temporary =
@@ -84,13 +84,13 @@ final class KeyspaceCalls {
     return cluster.execute(new MvccRequest.Execute(group, command.build()), options);
   }
 
-  /** Sends a query with a small answer, to be read linearizably. */
+  /** Sends a linearizable query whose response is small. */
   CompletableFuture<MvccAnswer> submit(Query query) {
     return cluster.execute(
         new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
   }
 
-  /** Like {@link #submit(Query)}, and waits. */
+  /** Like {@link #submit(Query)}, but waits for the result. */
   QueryResult query(Query query) {
     return read(query, false).result();
   }
@@ -109,7 +109,7 @@ final class KeyspaceCalls {
     return execute(Command.newBuilder().setTxn(txn));
   }
 
-  /** Sets a key and returns the keyspace's new revision. Lease 0 = none. */
+  /** Sets a key and returns the keyspace's new revision. A lease id of 0 attaches no lease. */
   long put(ByteString key, String value, long lease) {
     PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setValue(Utf8.of(value));
     RequestOp.Builder operation = RequestOp.newBuilder().setRequestPut(put.setLease(lease));

@@ -6,7 +6,7 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.operation.ValueTypes;
 
 /**
- * A key of a {@link Keyspace} and its value, as of one revision.
+ * A key of a {@link Keyspace} (an etcd-compatible MVCC store) and its value, as of one revision.
  *
  * {@snippet :
  * for (KeyspaceEntry entry : client.keyspace().list("config/")) {
@@ -28,7 +28,7 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * The key as UTF-8 text.
+   * Returns the key as UTF-8 text.
    *
    * {@snippet :
    * List<KeyspaceEntry> entries = client.keyspace().list("config/");
@@ -40,7 +40,8 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * As {@link StoredKey#type}. Only a {@link ShardedWatch} has others than {@code string}.
+   * Returns {@code string} or the name of a Redis collection type, like {@link StoredKey#type}.
+   * Only the entries of a {@link ShardedWatch} can be collections.
    *
    * {@snippet :
    * for (Change change : client.watch("redis/").next(Duration.ofSeconds(10))) {
@@ -62,7 +63,7 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * The value as UTF-8 text.
+   * Returns the value as UTF-8 text.
    *
    * {@snippet :
    * String limit = client.keyspace().get("config/limit").orElseThrow().text();
@@ -75,7 +76,7 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * A copy of the value's bytes.
+   * Returns a copy of the value's bytes.
    *
    * {@snippet :
    * byte[] limit = client.keyspace().get("config/limit").orElseThrow().bytes();
@@ -88,7 +89,7 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * The keyspace's revision when the value was written.
+   * Returns the keyspace's revision when the value was written.
    *
    * {@snippet :
    * long modified = client.keyspace().get("config/limit").orElseThrow().revision();
@@ -99,7 +100,7 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * The keyspace's revision when the key was created, or created again after a delete.
+   * Returns the keyspace's revision when the key was created, or created again after a delete.
    *
    * {@snippet :
    * long created = client.keyspace().get("config/limit").orElseThrow().createRevision();

@@ -2,7 +2,7 @@ package dev.flotilla.client;
 
 /**
  * Leadership won in an election: a {@link Lock} whose holder publishes a value. Its {@linkplain
- * #token token} is greater than that of every previous leader, and {@link #close} resigns.
+ * #token fencing token} is greater than that of every previous leader, and {@link #close} resigns.
  *
  * {@snippet :
  * try (Leadership leadership = client.keyspace().elect("scheduler", "10.0.0.7:9000")) {
@@ -16,13 +16,14 @@ public final class Leadership extends Lock {
   }
 
   /**
-   * Replaces the value that others see.
+   * Replaces the value that other clients see.
    *
    * {@snippet :
    * client.keyspace().elect("scheduler", "starting").proclaim("10.0.0.7:9000");
    * }
    *
-   * @throws NotAppliedException also when the leadership is lost
+   * @throws NotAppliedException when the write had no effect, including after the leadership was
+   *     lost
    */
   public void proclaim(String value) {
     claim.put(Utf8.of(value));

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Ties keys of a {@link Keyspace} to the lifetime of this process. The cluster deletes them when
- * the lease expires. The client renews the lease in the background until it is closed.
+ * An etcd-style lease that ties keys of a {@link Keyspace} to the lifetime of this process. The
+ * cluster deletes them when the lease expires. The client renews the lease in the background until
+ * it is closed.
  *
  * {@snippet :
  * try (Lease lease = client.keyspace().lease(Duration.ofSeconds(10))) {
@@ -35,7 +36,10 @@ public final class Lease implements AutoCloseable {
   private final AtomicBoolean revoking = new AtomicBoolean();
   private final CompletableFuture<Void> revoked = new CompletableFuture<>();
 
-  /** Local expiry time. Measured from sending, so it is earlier than the cluster's. */
+  /**
+   * The local expiry time. It is measured from when the request was sent, so it precedes the expiry
+   * in the cluster.
+   */
   private volatile long endNanos;
 
   private Lease(KeyspaceCalls calls, CommandResult granted, long sentNanos) {
@@ -101,13 +105,13 @@ public final class Lease implements AutoCloseable {
     calls.leases().remove(this);
   }
 
-  /** Zero when the lease has ended. */
+  /** Returns the time until the local expiry, or zero if the lease has ended. */
   Duration timeLeft() {
     return Duration.ofNanos(ended.isDone() ? 0 : Math.max(0, endNanos - System.nanoTime()));
   }
 
   /**
-   * Ends the lease here, then in the cluster. Completes when the cluster has answered or failed.
+   * Ends the lease locally, then in the cluster. Completes when the cluster has answered or failed.
    */
   CompletableFuture<Void> revoke() {
     ended.complete(null);
@@ -127,8 +131,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Whether the lease is still valid. Uses the local clock, and becomes false before the cluster
-   * expires the lease.
+   * Returns whether the lease is still valid. Uses the local clock, and becomes false before the
+   * cluster expires the lease.
    *
    * {@snippet :
    * boolean alive = client.keyspace().lease(Duration.ofSeconds(10)).isAlive();
@@ -139,8 +143,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Completes when the lease or the client is closed, or the lease is lost. Dependent stages run on
-   * the client's own threads and must not block.
+   * Returns a future that completes when the lease or the client is closed, or the lease is lost.
+   * Dependent stages run on the client's own threads and must not block.
    *
    * {@snippet :
    * client.keyspace().lease(Duration.ofSeconds(10)).ended().thenRun(() -> System.exit(1));
@@ -151,7 +155,7 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Revokes the lease and deletes its keys, also on an interrupted thread. If the cluster is
+   * Revokes the lease and deletes its keys, even on an interrupted thread. If the cluster is
    * unreachable, the keys are deleted when the lease expires.
    *
    * {@snippet :
@@ -160,7 +164,8 @@ public final class Lease implements AutoCloseable {
    */
   @Override
   public void close() {
-    // A lease that has expired here may still live in the cluster, but is not worth waiting for.
+    // A lease that has expired locally may still exist in the cluster, but its revocation is not
+    // worth waiting for.
     Duration useful = Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
     calls.leases().await(revoke(), useful);
   }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * }
  */
 public sealed class Lock implements AutoCloseable permits Leadership {
+  /** This process's entry in the lock's queue, with the lease that keeps the entry alive. */
   final Claim claim;
 
   Lock(Claim claim) {
@@ -22,7 +23,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
   }
 
   /**
-   * The fencing token: greater than that of every previous holder.
+   * Returns the fencing token, which is greater than that of every previous holder.
    *
    * {@snippet :
    * long token = client.keyspace().lock("jobs/nightly").token();
@@ -33,9 +34,9 @@ public sealed class Lock implements AutoCloseable permits Leadership {
   }
 
   /**
-   * Whether this process still holds the lock. Uses the local clock, and becomes false before the
-   * lock expires. If an operator deletes the key or revokes the lease, this is detected a few
-   * seconds later.
+   * Returns whether this process still holds the lock. Uses the local clock, and becomes false
+   * before the lock expires. If an operator deletes the key or revokes the lease, this is detected
+   * a few seconds later.
    *
    * {@snippet :
    * boolean mine = client.keyspace().lock("jobs/nightly").isHeld();
@@ -46,8 +47,8 @@ public sealed class Lock implements AutoCloseable permits Leadership {
   }
 
   /**
-   * How long the lock is certain to last if it is not renewed again; zero when it is not held. Work
-   * that is slow to stop should begin to stop when this gets short.
+   * Returns how long the lock is certain to last if it is not renewed again, or zero if it is not
+   * held. Work that is slow to stop should begin to stop when this gets short.
    *
    * {@snippet :
    * Duration safe = client.keyspace().lock("jobs/nightly").timeLeft();
@@ -58,8 +59,8 @@ public sealed class Lock implements AutoCloseable permits Leadership {
   }
 
   /**
-   * Completes when the lock or the client is closed, or the lock is lost. Dependent stages run on
-   * the client's own threads and must not block.
+   * Returns a future that completes when the lock or the client is closed, or the lock is lost.
+   * Dependent stages run on the client's own threads and must not block.
    *
    * {@snippet :
    * client.keyspace().lock("jobs/nightly").ended().thenRun(() -> System.exit(1));
@@ -70,7 +71,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
   }
 
   /**
-   * Releases the lock, also on an interrupted thread.
+   * Releases the lock, even on an interrupted thread.
    *
    * {@snippet :
    * client.keyspace().lock("jobs/nightly").close();

@@ -3,7 +3,7 @@ package dev.flotilla.client;
 import dev.flotilla.client.routing.request.Refusals;
 import java.util.OptionalInt;
 
-/** The request had no effect and never will. It is safe to send again. */
+/** Thrown when a request had no effect and never will, so that it is safe to send again. */
 public final class NotAppliedException extends FlotillaException {
   private static final long serialVersionUID = 1L;
 
@@ -15,7 +15,7 @@ public final class NotAppliedException extends FlotillaException {
   }
 
   /**
-   * Why the request had no effect.
+   * Returns why the request had no effect.
    *
    * {@snippet :
    * boolean tryLater = e.reason() == Outcome.Reason.UNAVAILABLE;
@@ -26,7 +26,8 @@ public final class NotAppliedException extends FlotillaException {
   }
 
   /**
-   * See {@link Outcome.NotApplied#failedOperation}.
+   * Returns the index of the operation that made a transaction fail; see {@link
+   * Outcome.NotApplied#failedOperation}.
    *
    * {@snippet :
    * OptionalInt index = e.failedOperation();

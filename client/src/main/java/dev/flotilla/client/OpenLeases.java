@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** The leases of one client, which it revokes when it is closed. */
+/** Tracks the leases of one client, so that they can be revoked when the client closes. */
 final class OpenLeases {
   /** If the cluster does not answer within this time, the leases are left to expire. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
@@ -16,7 +16,9 @@ final class OpenLeases {
   private final BooleanSupplier onOwnThread;
 
   /**
-   * @param onOwnThread whether the current thread is one of the client's, which must not wait
+   * Creates an empty set of leases.
+   *
+   * @param onOwnThread tests whether the current thread belongs to the client and so must not block
    */
   OpenLeases(BooleanSupplier onOwnThread) {
     this.onOwnThread = onOwnThread;
@@ -38,8 +40,8 @@ final class OpenLeases {
   }
 
   /**
-   * Waits for a revocation, also on an interrupted thread: its process may be about to end, and
-   * others would then wait until the lease expires. The thread stays interrupted.
+   * Waits for a revocation, even on an interrupted thread: its process may be about to end, and
+   * other clients would then wait until the lease expires. The thread stays interrupted.
    */
   void await(CompletableFuture<Void> revoked, Duration timeout) {
     if (!onOwnThread.getAsBoolean()) {

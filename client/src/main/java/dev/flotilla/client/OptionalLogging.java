@@ -3,18 +3,23 @@ package dev.flotilla.client;
 import org.slf4j.LoggerFactory;
 
 /**
- * A program need not have a logging library. SLF4J would complain of that on standard error when
- * the client first uses it.
+ * Makes a logging library optional for applications, by suppressing the warning that SLF4J prints
+ * to standard error when it finds no provider.
  */
 final class OptionalLogging {
   private static final String PROVIDERS = "META-INF/services/org.slf4j.spi.SLF4JServiceProvider";
 
-  /** SLF4J reads this once, when it starts. */
+  /**
+   * The system property that controls SLF4J's internal messages. SLF4J reads it once, at startup.
+   */
   private static final String VERBOSITY = "slf4j.internal.verbosity";
 
   private OptionalLogging() {}
 
-  /** Starts SLF4J without its warning, if the program has no provider and has not set this. */
+  /**
+   * Starts SLF4J without its warning, if the program has no provider and has not set {@link
+   * #VERBOSITY}.
+   */
   static void start() {
     ClassLoader loader = LoggerFactory.class.getClassLoader();
     if (loader == null

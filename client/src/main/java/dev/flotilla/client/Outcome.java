@@ -26,13 +26,13 @@ public sealed interface Outcome<T extends @Nullable Object> {
   /**
    * The request had no effect and never will. It is safe to send again.
    *
-   * @param message one sentence
+   * @param message a one-sentence explanation
    */
   record NotApplied<T extends @Nullable Object>(Reason reason, String message)
       implements Outcome<T> {
     /**
-     * The index, from 0, of the operation that made a {@linkplain Request#txn(Request...)
-     * transaction} fail; empty if the cause was not one operation.
+     * Returns the zero-based index of the operation that made a {@linkplain Request#txn(Request...)
+     * transaction} fail, or empty if the cause was not one operation.
      *
      * {@snippet :
      * Request<TxnResult> signUp =
@@ -49,11 +49,11 @@ public sealed interface Outcome<T extends @Nullable Object> {
   }
 
   /**
-   * The write may have taken effect, or may still do so. Reads never end like this. Sending it
-   * again counts as a new write, unless it has an identity: see {@link
-   * FlotillaClient#withIdentity}.
+   * The write may have taken effect, or may still do so. A read never has this outcome. Sending the
+   * write again counts as a new write, unless it has a caller-supplied name and sequence number:
+   * see {@link FlotillaClient#withIdentity}.
    *
-   * @param message one sentence
+   * @param message a one-sentence explanation
    */
   record Unknown<T extends @Nullable Object>(String message) implements Outcome<T> {}
 
@@ -63,8 +63,8 @@ public sealed interface Outcome<T extends @Nullable Object> {
     CONDITION,
     /**
      * The request is invalid and a retry would fail too: for example, it is too large, adds to a
-     * value that is not a number, or reads a collection of the Redis port. A write that a full
-     * quota refuses fails so too, until keys are removed or the quota is raised.
+     * value that is not a number, or reads a Redis collection. A write that exceeds a quota also
+     * fails with this reason, until keys are removed or the quota is raised.
      */
     INVALID,
     /** The cluster cannot serve the request now: no leader, overload or timeout. */

@@ -10,18 +10,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds what a {@link KeyWatch} delivers until {@link ShardedWatch#next} takes it. Thread-safe. */
+/**
+ * Buffers the events that a {@link KeyWatch} delivers until {@link ShardedWatch#next} takes them,
+ * and applies backpressure when full. Thread-safe.
+ */
 final class PendingChanges implements KeyWatch.Listener {
-  /** A watch that nobody asks for this long stops reading, so it need not be closed. */
+  /** A watch that is not polled for this long stops reading, so it need not be closed. */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** The last delivery may exceed it. */
+  /** A soft limit on the buffered bytes, which the last delivery may exceed. */
   private static final int MAX_BYTES = 1 << 20;
 
   /**
-   * @param position after the changes
-   * @param loss why later changes cannot be delivered; null = they can
-   * @param ended whether nothing more will come
+   * The drained contents of the buffer.
+   *
+   * @param position the watch's position after the changes
+   * @param loss why later changes cannot be delivered, or null if they can
+   * @param ended whether the watch has ended
    */
   record Taken(List<Event> changes, WatchPosition position, @Nullable String loss, boolean ended) {}
 
@@ -42,7 +47,10 @@ final class PendingChanges implements KeyWatch.Listener {
     this.takenNanos = nanoTime.getAsLong();
   }
 
-  /** Completes when there are changes, or none will come. Call {@link #take} next. */
+  /**
+   * Returns a future that completes when there are changes, or none will come. Call {@link #take}
+   * next.
+   */
   synchronized CompletableFuture<Void> news() {
     CompletableFuture<Void> news = new CompletableFuture<>();
     awaited = news;
@@ -101,7 +109,7 @@ final class PendingChanges implements KeyWatch.Listener {
 
   @Override
   public void missed(WatchPosition after) {
-    // The caller learns of it through lost(), and keeps its position.
+    // lost() has already reported the gap, and the caller keeps its old position.
   }
 
   @Override

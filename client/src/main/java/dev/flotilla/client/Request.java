@@ -58,7 +58,7 @@ public abstract sealed class Request<T>
     return KeyResults.outcome(operation, answer, decoder);
   }
 
-  /** This request as an operation of a transaction. */
+  /** Returns this request as an operation of a transaction. */
   Command asOperation() {
     return switch (operation) {
       case KvRequest.Write write -> write.message();
@@ -105,7 +105,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Deletes a key; no error when it is absent.
+   * Deletes a key if it exists.
    *
    * {@snippet :
    * boolean existed = client.execute(Request.delete("greeting")).existed();
@@ -139,8 +139,8 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Reads a key and gives it a new time to live, in one step; empty when it is absent. Refused with
-   * {@link Outcome.Reason#INVALID} for a value of more than 16 KiB.
+   * Atomically reads a key and sets a new time to live. The result is empty if the key is absent.
+   * Fails with {@link Outcome.Reason#INVALID} for a value of more than 16 KiB.
    *
    * {@snippet :
    * Optional<StoredValue> session =
@@ -158,8 +158,8 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Deletes a key and returns its last value, in one step; empty when it was absent. Only one of
-   * several concurrent callers gets the value. Refused with {@link Outcome.Reason#INVALID} for a
+   * Atomically deletes a key and returns its last value, or empty if the key was absent. Only one
+   * of several concurrent callers gets the value. Fails with {@link Outcome.Reason#INVALID} for a
    * value of more than 16 KiB.
    *
    * {@snippet :
@@ -176,7 +176,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Adds to a counter in one step. A counter is a 64-bit integer, stored as decimal text; an absent
+   * Atomically adds to a counter. A counter is a 64-bit integer, stored as decimal text; an absent
    * key counts as 0.
    *
    * {@snippet :
@@ -206,9 +206,10 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * A transaction: up to 1,000 operations on any keys, with 4.5 MiB of keys and values. They run in
-   * order at one instant, and each sees the writes before it. If one fails, none has an effect, and
-   * {@link Outcome.NotApplied#failedOperation} names it. Put the most contended key first.
+   * Creates a transaction of up to 1,000 operations on any keys, with 4.5 MiB of keys and values.
+   * The operations run atomically and in order, and each sees the writes before it. If one fails,
+   * none has an effect, and {@link Outcome.NotApplied#failedOperation} names it. Put the most
+   * contended key first.
    *
    * {@snippet :
    * Request<AddResult> debit = Request.add("ann", -10).between(0, Long.MAX_VALUE);
@@ -227,20 +228,20 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * A condition of a {@linkplain #txn(Request...) transaction} on a key that it leaves as it is.
+   * Starts a {@linkplain #txn(Request...) transaction}'s condition on a key that stays unchanged.
    */
   public static KeyCheck check(String key) {
     return new KeyCheck(Utf8.of(key));
   }
 
-  /** A condition on a binary key. */
+  /** Like {@link #check(String)}, for a binary key. */
   public static KeyCheck check(byte[] key) {
     return new KeyCheck(ByteString.copyFrom(key));
   }
 
   /**
-   * Runs only if the key has this {@linkplain StoredValue#changeRevision change revision}. An
-   * absent key has 0.
+   * Runs only if the key has this {@linkplain StoredValue#changeRevision change revision} (a
+   * revision that a new time to live also raises). The change revision of an absent key is 0.
    *
    * {@snippet :
    * long seen = client.get("stock").map(StoredValue::changeRevision).orElse(0L);
@@ -294,7 +295,7 @@ public abstract sealed class Request<T>
     }
   }
 
-  /** A write. */
+  /** A request that sets a key. */
   public static final class Put extends Request<WriteResult> {
     private final dev.flotilla.proto.kv.v1.Put put;
 
@@ -316,8 +317,9 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * For imports: sets the instant of the expiry, on the clock of the key's group, in place of a
-     * {@link #ttl}. The cluster needs level 5.
+     * Sets an absolute expiry time, on the clock of the key's group, instead of a {@link #ttl}.
+     * Intended for imports. The feature level (the cluster-wide version that enables new formats)
+     * must be 5 or higher.
      *
      * {@snippet :
      * var end = java.time.Instant.parse("2100-01-01T00:00:00Z");
@@ -341,8 +343,8 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * For imports: writes with this revision. If the key's revision is already that high, the write
-     * gets a new one. Later writes get larger revisions.
+     * Writes the key with the given revision, as an import does. If the key's revision is already
+     * that high, the write gets a new one. Later writes get larger revisions.
      *
      * {@snippet :
      * client.execute(Request.put("greeting", "hello").restoreRevision(4711));
@@ -389,7 +391,7 @@ public abstract sealed class Request<T>
     }
   }
 
-  /** A delete. */
+  /** A request that deletes a key. */
   public static final class Delete extends Request<WriteResult> {
     private Delete(byte[] key) {
       super(KeyMessages.delete(key, false), KeyResults::written);
@@ -473,7 +475,7 @@ public abstract sealed class Request<T>
     }
   }
 
-  /** A page of keys. */
+  /** A request for one page of keys. */
   public static final class Scan extends Request<KeyPage> {
     private static final int MAX_KEYS = 1_000;
 
@@ -516,7 +518,7 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * The maximum number of keys per page: 1 to 1,000. By default 1,000.
+     * Sets the maximum number of keys per page, from 1 to 1,000 (the default).
      *
      * {@snippet :
      * KeyPage page = client.execute(Request.scan("user:").limit(100));

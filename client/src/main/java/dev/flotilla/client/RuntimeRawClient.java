@@ -8,7 +8,10 @@ import dev.flotilla.client.routing.request.RawClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The {@link RawClient} of a connected client. */
+/**
+ * Implements {@link RawClient}, the internal API for requests that the public API lacks, on the
+ * connections of a client.
+ */
 final class RuntimeRawClient extends RawClient {
   private final ClientRuntime runtime;
   private final CallOptions options;

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Watches sharded keys. Delivers each change of a key once and in order, including deletes and
  * expiry, also when the key moves to another group. Changes of different keys may be reordered.
- * Closing is optional, because a watch that is not asked stops polling. Not thread-safe.
+ * Closing is optional, because the watch stops polling the cluster when {@link #next} is no longer
+ * called. Not thread-safe.
  *
  * {@snippet :
  * ShardedWatch watch = client.watch("user:");
@@ -31,7 +32,7 @@ public final class ShardedWatch implements AutoCloseable {
   private final KeyInterval keys;
   private volatile WatchPosition position;
 
-  /** Null until the first call of {@link #next}, and after reading has stopped. */
+  /** The running subscription, or null before the first {@link #next} and after it has stopped. */
   private volatile @Nullable Reading reading;
 
   private volatile boolean closed;
@@ -45,8 +46,8 @@ public final class ShardedWatch implements AutoCloseable {
   }
 
   /**
-   * The position after the last returned change. Pass it to {@link FlotillaClient#watch(String,
-   * String)} to resume, in any process.
+   * Returns the position after the last returned change. Pass it to {@link
+   * FlotillaClient#watch(String, String)} to resume, in any process.
    *
    * {@snippet :
    * String position = client.watch("user:").position();
@@ -65,9 +66,10 @@ public final class ShardedWatch implements AutoCloseable {
    *
    * @return empty when none was seen in time
    * @throws NotAppliedException with the reason {@code INVALID} when changes since {@link
-   *     #position} are gone, or the position is of another cluster: start a new watch, then list
-   *     the keys. Also when the right to read them has ended. With {@code UNAVAILABLE} when the
-   *     thread is interrupted, or the watch or the client is closed
+   *     #position} have been compacted, or the position belongs to another cluster: start a new
+   *     watch, then list the keys. The reason is the same when the read permission has been
+   *     revoked. With {@code UNAVAILABLE} when the thread is interrupted, or the watch or the
+   *     client is closed
    */
   public List<Change> next(Duration timeout) {
     cluster.checkMayBlock();
@@ -112,7 +114,9 @@ public final class ShardedWatch implements AutoCloseable {
     return now;
   }
 
-  /** Returns false after the timeout or an interrupt, whose flag stays set. */
+  /**
+   * Waits for the future. Returns false on timeout or interrupt, and preserves the interrupt flag.
+   */
   private boolean await(CompletableFuture<Void> news, long timeoutNanos) {
     cluster.endWithClient(news);
     try {
@@ -129,7 +133,8 @@ public final class ShardedWatch implements AutoCloseable {
   }
 
   /**
-   * In a group with slots, an event's revision is a log index and its version the key's revision.
+   * Converts an event. In a sharded group, the event's mod revision is a log index, and its version
+   * field holds the key's revision.
    */
   private static Change change(Event event) {
     KeyValue kv = event.getKv();

@@ -24,7 +24,7 @@ public final class StoredKey {
   }
 
   /**
-   * The key as UTF-8 text.
+   * Returns the key as UTF-8 text.
    *
    * {@snippet :
    * List<String> names = client.scan("user:").map(StoredKey::text).toList();
@@ -35,7 +35,7 @@ public final class StoredKey {
   }
 
   /**
-   * A copy of the key's bytes.
+   * Returns a copy of the key's bytes.
    *
    * {@snippet :
    * List<byte[]> names = client.scan("user:").map(StoredKey::bytes).toList();
@@ -46,7 +46,7 @@ public final class StoredKey {
   }
 
   /**
-   * Grows with every write of the key.
+   * Returns the key's revision, which grows with every write of the key.
    *
    * {@snippet :
    * List<Long> revisions = client.scan("user:").map(StoredKey::revision).toList();
@@ -57,7 +57,7 @@ public final class StoredKey {
   }
 
   /**
-   * {@code string}, or for a collection of the Redis port {@code hash}, {@code list}, {@code set},
+   * Returns {@code string}, or for a Redis collection {@code hash}, {@code list}, {@code set},
    * {@code zset} or {@code stream}. This client can replace, delete and touch a collection, but not
    * read it.
    *
@@ -70,7 +70,7 @@ public final class StoredKey {
   }
 
   /**
-   * Size of the value in bytes; 0 for a collection.
+   * Returns the size of the value in bytes, or 0 for a collection.
    *
    * {@snippet :
    * long total = client.scan("user:").mapToLong(StoredKey::valueBytes).sum();
@@ -81,8 +81,8 @@ public final class StoredKey {
   }
 
   /**
-   * The bytes of the name, the value and a collection's parts, as {@code flotilla du} counts them.
-   * It is 0 for a collection while a node or balancer of release 0.4 answers.
+   * Returns the total size of the name, the value and a collection's sub-records, as {@code
+   * flotilla du} counts it. A node or balancer of release 0.4 reports 0 for a collection.
    *
    * {@snippet :
    * long total = client.scan("redis/0/").mapToLong(StoredKey::storedBytes).sum();
@@ -93,8 +93,9 @@ public final class StoredKey {
   }
 
   /**
-   * The value; empty unless the scan used {@link Request.Scan#withValues}, or above 64 KiB: read it
-   * with {@link FlotillaClient#get}. It is always empty for a {@linkplain #type collection}.
+   * Returns the value if the scan used {@link Request.Scan#withValues}. The result is empty for a
+   * {@linkplain #type collection}, and for a value above 64 KiB, which {@link FlotillaClient#get}
+   * can read.
    *
    * {@snippet :
    * StoredKey key = client.scan(Request.scan("user:").withValues()).findFirst().orElseThrow();
@@ -106,7 +107,7 @@ public final class StoredKey {
   }
 
   /**
-   * Expiry time on the cluster's clock; empty = never.
+   * Returns the expiry time on the cluster's clock, or empty if the key never expires.
    *
    * {@snippet :
    * long expiring = client.scan("session:").filter(key -> key.expiresAt().isPresent()).count();

@@ -16,7 +16,10 @@ import java.util.OptionalLong;
  * }
  */
 public final class StoredValue {
-  /** The change revision of a value that a write has returned, or that is not written yet. */
+  /**
+   * The placeholder for the {@linkplain #changeRevision() change revision} of a value that was
+   * returned by a write or is not yet committed.
+   */
   static final long UNKNOWN = -1;
 
   private final ByteString bytes;
@@ -35,7 +38,9 @@ public final class StoredValue {
   }
 
   /**
-   * @param millisLeft -1 = no expiry
+   * Creates a value.
+   *
+   * @param millisLeft the remaining time to live, or -1 if the key never expires
    */
   StoredValue(ByteString bytes, long revision, long changeRevision, long millisLeft) {
     this.bytes = bytes;
@@ -49,9 +54,9 @@ public final class StoredValue {
   }
 
   /**
-   * The value as a number, or empty if it is not one. Programs rely on reading every spelling that
-   * {@link Long#parseLong(String)} accepts, such as {@code +5}, although replicas refuse to add to
-   * some of them.
+   * Returns the value as a number, or empty if it is not one. Programs rely on reading every
+   * spelling that {@link Long#parseLong(String)} accepts, such as {@code +5}, although replicas
+   * refuse to add to some of them.
    */
   OptionalLong asCounter() {
     try {
@@ -62,7 +67,7 @@ public final class StoredValue {
   }
 
   /**
-   * The value as UTF-8 text.
+   * Returns the value as UTF-8 text.
    *
    * {@snippet :
    * String name = client.get("user:1").orElseThrow().text();
@@ -73,7 +78,7 @@ public final class StoredValue {
   }
 
   /**
-   * A copy of the value's bytes.
+   * Returns a copy of the value's bytes.
    *
    * {@snippet :
    * byte[] image = client.get("avatar:1").orElseThrow().bytes();
@@ -84,8 +89,8 @@ public final class StoredValue {
   }
 
   /**
-   * Grows with every write of the key, deletes included; for {@link Request.Put#ifRevision}, and as
-   * a fencing token.
+   * Returns the key's revision, which grows with every write of the key, including deletes. Use it
+   * for {@link Request.Put#ifRevision} or as a fencing token.
    *
    * {@snippet :
    * long revision = client.get("user:1").orElseThrow().revision();
@@ -96,13 +101,14 @@ public final class StoredValue {
   }
 
   /**
-   * Like the revision, but a new time to live raises it too; for {@link Request#ifChangeRevision}.
+   * Returns the revision of the last change to the value or its time to live, for use with {@link
+   * Request#ifChangeRevision}.
    *
    * {@snippet :
    * long seen = client.get("user:1").map(StoredValue::changeRevision).orElse(0L);
    * }
    *
-   * @throws IllegalStateException unless the value is the result of a plain get, and is stored
+   * @throws IllegalStateException unless this is a committed value that a plain get returned
    */
   public long changeRevision() {
     if (changeRevision == UNKNOWN) {
@@ -112,7 +118,7 @@ public final class StoredValue {
   }
 
   /**
-   * Remaining time to live at the time of the read; empty = no expiry.
+   * Returns the remaining time to live as of the read, or empty if the key never expires.
    *
    * {@snippet :
    * Optional<Duration> left = client.get("session:1").orElseThrow().timeToLive();

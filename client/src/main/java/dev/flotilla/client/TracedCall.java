@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One request with a span. It hears from the router what the request waits for. */
+/**
+ * Traces one request. It implements {@link Persistence} only for the router's callbacks about waits
+ * and retries, which become attributes of the span.
+ */
 final class TracedCall implements Persistence {
   /** Traces nothing. */
   static final RequestTracer NONE =
@@ -36,7 +39,7 @@ final class TracedCall implements Persistence {
   private final String operation;
   private final PartTimer timer;
 
-  /** A balancer was asked, whose own span knows where the time went. */
+  /** Whether the request went through a balancer, whose span then has the latency breakdown. */
   private volatile boolean forwarded;
 
   private TracedCall(RequestTracer.OpenSpan span, String operation, boolean writes) {
@@ -45,18 +48,18 @@ final class TracedCall implements Persistence {
     this.timer = new PartTimer(writes ? TimePart.COMMITTING : TimePart.READING, System.nanoTime());
   }
 
-  /** Null if the request is not traced. */
+  /** Starts a span, or returns null if the request is not traced. */
   static @Nullable TracedCall begin(RequestTracer tracer, String operation, boolean writes) {
     RequestTracer.OpenSpan span = tracer.begin(operation).orElse(null);
     return span == null ? null : new TracedCall(span, operation, writes);
   }
 
-  /** The options with which to send a request. */
+  /** Returns options that report to {@code call}, or the given options if {@code call} is null. */
   static CallOptions options(@Nullable TracedCall call, CallOptions plain) {
     return call == null ? plain : new CallOptions(plain.timeoutNanos(), plain.identity(), call);
   }
 
-  /** Ends the span when all answers have come. */
+  /** Ends the span when all responses have arrived. */
   void endAfter(List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
     var unused =
         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))

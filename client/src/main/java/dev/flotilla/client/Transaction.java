@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The keys as one run of a function of {@link FlotillaClient#transact} sees them. Reads go to the
- * cluster. Writes wait here until the function returns, and later reads see them. A value that only
- * this run has written has the revision 0.
+ * The view of the keys that a function passed to {@link FlotillaClient#transact} has during one
+ * attempt. Reads go to the cluster. Writes are buffered until the function returns, and later reads
+ * see them. A value that only this attempt has written has the revision 0.
  *
- * <p>A run uses up to 1,000 keys. After one key more, or a read that the cluster did not answer, it
- * commits nothing, even if the function catches the {@link NotAppliedException}. Once the function
- * has ended, every method throws {@link IllegalStateException}.
+ * <p>An attempt may use up to 1,000 keys. If it uses more, or a read gets no response, nothing is
+ * committed, even if the function catches the {@link NotAppliedException}. Once the function has
+ * ended, every method throws {@link IllegalStateException}.
  *
  * <p>Thread-safe. The arrays of a {@link Request} are not copied and must not be changed
  * afterwards.
@@ -26,7 +26,7 @@ public final class Transaction {
   }
 
   /**
-   * Reads a key; empty when it is absent. A second read of the key sends nothing.
+   * Returns the value of a key, or empty if the key is absent. A repeated read sends no request.
    *
    * {@snippet :
    * boolean known = client.transact(tx -> tx.get("ann").isPresent() || tx.get("bob").isPresent());
@@ -44,13 +44,13 @@ public final class Transaction {
   }
 
   /**
-   * Reads up to 1,000 keys at one instant, in one request.
+   * Reads up to 1,000 keys atomically, in one request.
    *
    * {@snippet :
    * List<Optional<StoredValue>> both = client.transact(tx -> tx.getAll("ann", "bob"));
    * }
    *
-   * @return in the order of the keys
+   * @return the values, in the order of the keys
    * @throws NotAppliedException when there was no answer in time, or the values exceed 4.5 MiB
    */
   public List<Optional<StoredValue>> getAll(String... keys) {
@@ -87,7 +87,7 @@ public final class Transaction {
   }
 
   /**
-   * Deletes a key; no error when it is absent.
+   * Deletes a key if it exists.
    *
    * {@snippet :
    * client.transact(tx -> {
@@ -101,7 +101,7 @@ public final class Transaction {
   }
 
   /**
-   * Adds to a counter without reading it, so that its other writers cause no new run.
+   * Adds to a counter without reading it, so that concurrent writes to the counter cause no retry.
    *
    * {@snippet :
    * client.transact(tx -> {
@@ -129,7 +129,7 @@ public final class Transaction {
   }
 
   /**
-   * A put, delete, add or touch with its options, or with a binary key.
+   * Buffers a put, delete, add or touch request, which may have options or a binary key.
    *
    * {@snippet :
    * client.transact(tx -> {
@@ -138,8 +138,8 @@ public final class Transaction {
    * });
    * }
    *
-   * @throws IllegalArgumentException when it reads, or has a condition or bounds. The function
-   *     reads the key and decides itself
+   * @throws IllegalArgumentException when the request reads, or has a condition or bounds. Read the
+   *     key and test it in the function instead
    */
   public void write(Request<?> write) {
     boolean plain =

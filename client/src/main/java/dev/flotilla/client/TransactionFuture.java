@@ -10,8 +10,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * The future of {@link FlotillaClient#transactAsync}. Its transaction sends nothing more once
- * nobody waits for it. A cancellation succeeds only if nothing was written.
+ * The future returned by {@link FlotillaClient#transactAsync}. The transaction sends no more
+ * requests once the future is cancelled or otherwise completed. Cancellation succeeds only if
+ * nothing was written.
  */
 final class TransactionFuture<T> extends CompletableFuture<T> {
   private final Object lock = new Object();
@@ -44,7 +45,10 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
     return super.get(timeout, unit);
   }
 
-  /** A thread of the client would wait for answers that it has to receive itself. */
+  /**
+   * Rejects a wait on one of the client's threads, which would deadlock because those threads
+   * deliver the responses.
+   */
   private void checkMayWait() {
     if (isDone()) {
       return;
@@ -79,7 +83,7 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
     }
   }
 
-  /** Sends a request of the transaction, unless that has been stopped. */
+  /** Sends a request, unless the transaction has been stopped. */
   KvAnswer send(KvRequest request, Function<KvRequest, KvAnswer> cluster) {
     synchronized (lock) {
       if (isStopped()) {

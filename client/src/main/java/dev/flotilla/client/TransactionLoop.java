@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the function of {@link FlotillaClient#transact} until its reads hold.
+ * The retry loop of optimistic concurrency control behind {@link FlotillaClient#transact}. Runs the
+ * user's function until its read set passes validation.
  *
- * @param cluster sends a request and waits for its answer. Each request has the whole timeout: a
- *     commit with only the rest of it would turn a certain outcome into an unknown one
- * @param timeoutNanos after this time no new run begins
- * @param random is used by the thread that runs the function
- * @param queue is shared by all transactions of the client
+ * @param cluster sends a request and waits for the response. Each request gets the full timeout,
+ *     because a commit with only the remaining time could time out with an unknown outcome
+ * @param timeoutNanos the time after which no new run begins
+ * @param random the source of jitter, used by the thread that runs the function
+ * @param queue orders conflicting transactions; shared by all transactions of the client
  */
 record TransactionLoop(
     Function<KvRequest, KvAnswer> cluster,
@@ -63,7 +64,8 @@ record TransactionLoop(
         T result;
         try {
           result = apply(function, run);
-        } catch (Exception | AssertionError e) { // other languages throw checked exceptions too
+          // other JVM languages can throw undeclared checked exceptions
+        } catch (Exception | AssertionError e) {
           Optional<ByteString> changed =
               run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
           if (changed.isEmpty()) {
@@ -126,14 +128,20 @@ record TransactionLoop(
     }
   }
 
-  /** The function has made a write outside its transaction, which another run might repeat. */
+  /**
+   * Returns whether the function failed on a write outside its transaction whose outcome is
+   * unknown. Another run might repeat that write.
+   */
   private static boolean isInDoubt(Throwable thrown) {
     return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
         .anyMatch(UnknownOutcomeException.class::isInstance);
   }
 
-  /** An exception may be the effect of two reads that never held together. */
+  /**
+   * Validates the reads after the function has thrown, because inconsistent reads may have caused
+   * the exception. Returns a key that has changed, if any.
+   */
   private static Optional<ByteString> checkReads(TransactionRun run, Throwable thrown) {
     try {
       return run.finish(false);
@@ -172,9 +180,10 @@ record TransactionLoop(
   }
 
   /**
-   * A random part of a growing time, so that losers in different clients do not meet again.
+   * Sleeps with exponential back-off and full jitter, so that conflicting transactions of different
+   * clients do not collide again.
    *
-   * @return false when it was interrupted
+   * @return false if the thread was interrupted
    */
   private boolean pause(int runs, long leftNanos) {
     long limitNanos = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(runs - 1, 16));

@@ -18,27 +18,40 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The reads and writes behind a {@link Transaction}, and the request that ends it. Thread-safe. */
+/**
+ * The read set and write buffer of one attempt of an optimistic {@link Transaction}. Sends the
+ * request that validates the reads and commits the writes. Thread-safe.
+ */
 final class TransactionRun {
   private final Function<KvRequest, KvAnswer> cluster;
 
-  /** Not a monitor, which on Java 21 would pin a virtual thread during a read. */
+  /** An explicit lock, because on Java 21 a monitor would pin a virtual thread during a read. */
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** In the order of their first use, so that the function chooses the first key of the commit. */
+  /**
+   * The keys in order of first use, so that the user's function chooses the commit's first key,
+   * which is the primary of the two-phase commit.
+   */
   private final Map<ByteString, BufferedKey> keys = new LinkedHashMap<>();
 
-  /** How many requests have read. What one request has read is consistent without a check. */
+  /**
+   * The number of read requests. The reads of a single request are consistent without validation.
+   */
   private int reads;
 
   private boolean ended;
 
-  /** Of a read or a write. The function may catch it, but must not commit without that step. */
+  /**
+   * The failure of a read or write, if any. The user's function may catch the exception, but must
+   * not commit without the failed operation.
+   */
   private @Nullable NotAppliedException failure;
 
   private @Nullable ByteString changedKey;
 
   /**
+   * Starts an attempt.
+   *
    * @param cluster sends a request and waits for its answer
    */
   TransactionRun(Function<KvRequest, KvAnswer> cluster) {
@@ -62,7 +75,10 @@ final class TransactionRun {
     }
   }
 
-  /** Keys that were read before are checked, so that all of them are of one instant. */
+  /**
+   * Reads the unread keys and validates the others in the same request, so that all values form one
+   * snapshot.
+   */
   private void fetch(List<BufferedKey> wanted) {
     reads++;
     try {
@@ -121,24 +137,24 @@ final class TransactionRun {
     }
   }
 
-  /** Refuses all later reads and writes, so the state is the caller's alone from now on. */
+  /** Rejects all later reads and writes, so that the caller has exclusive access to the state. */
   void end() {
     lock.lock();
     ended = true;
     lock.unlock();
   }
 
-  /** Call after {@link #end}. */
+  /** Returns the matching keys. Call after {@link #end}. */
   List<ByteString> keys(Predicate<BufferedKey> wanted) {
     return keys.values().stream().filter(wanted).map(buffered -> buffered.key).toList();
   }
 
   /**
-   * Checks the reads, and commits the writes with them.
+   * Validates the reads and commits the writes in one request.
    *
-   * @param commits false = the writes are dropped
+   * @param commits false to discard the writes and only validate
    * @return a key that has changed since it was read, in which case nothing was written
-   * @throws FlotillaException when a read or a write has failed, or this request does
+   * @throws FlotillaException when this request, or an earlier read or write, has failed
    */
   Optional<ByteString> finish(boolean commits) {
     try {
@@ -165,14 +181,14 @@ final class TransactionRun {
     return Optional.ofNullable(changedKey);
   }
 
-  /** Whether the function has passed on the exception of a read or a write. */
+  /** Returns whether the user's function has propagated the exception of a failed read or write. */
   boolean failedWith(Throwable thrown) {
     return changedKey == null && thrown.equals(failure);
   }
 
   private KvAnswer send(KvRequest request) {
     KvAnswer answer = cluster.apply(request);
-    // The only conditions are those that test a read.
+    // All conditions in these requests validate reads, so a failed condition is a conflict.
     if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed
         && request instanceof KvRequest.Txn txn) {

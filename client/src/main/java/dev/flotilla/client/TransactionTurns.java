@@ -12,9 +12,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of one call of {@code transact} among those of its client. Without turns, the loser of
- * a conflict would lose again to each newcomer. So a repeated run has its contended keys to itself,
- * and the commits of first runs wait for it. Safety does not depend on this.
+ * Schedules one call of {@code transact} among the other transactions of its client, to prevent
+ * starvation: the loser of a conflict could otherwise lose to every new transaction. A retry gets
+ * exclusive access to its contended keys, and the commits of first attempts wait for the retry.
+ * Correctness does not depend on this class.
  */
 final class TransactionTurns {
   private static final AtomicLong AGES = new AtomicLong();
@@ -22,7 +23,10 @@ final class TransactionTurns {
   private final AttemptQueue queue;
   private final long age = AGES.incrementAndGet();
 
-  /** Keys that it only reads count once they have changed, so that readers do not queue up. */
+  /**
+   * The keys that have caused conflicts. A key that the transaction only reads is acquired only
+   * after such a conflict, so that readers do not queue up.
+   */
   private final Set<ByteString> changedKeys = new LinkedHashSet<>();
 
   private AttemptQueue.@Nullable Turn turn;
@@ -31,7 +35,7 @@ final class TransactionTurns {
     this.queue = queue;
   }
 
-  /** Waits until the run after a lost one may begin, and tells whether that was in time. */
+  /** Waits until the retry after a conflict may begin. Returns false on timeout or interrupt. */
   boolean awaitRunAfter(TransactionRun lost, ByteString changedKey, long patienceNanos) {
     changedKeys.add(changedKey);
     Set<ByteString> own = new LinkedHashSet<>(changedKeys);
@@ -40,7 +44,7 @@ final class TransactionTurns {
     return await(List.copyOf(own), shared, patienceNanos);
   }
 
-  /** Lets older transactions go first. If they take too long, the commit takes its chance. */
+  /** Lets older transactions go first. After the timeout, the commit proceeds anyway. */
   void awaitCommit(TransactionRun run, long patienceNanos) {
     List<ByteString> written = run.keys(BufferedKey::isWritten);
     if (turn == null && !written.isEmpty()) {
@@ -60,7 +64,7 @@ final class TransactionTurns {
     }
   }
 
-  /** Ends its turn, also one that it has stopped waiting for. */
+  /** Releases the ticket, including one that is granted after the wait for it has ended. */
   void end() {
     if (turn != null) {
       var unused = turn.begun().thenRun(turn::end);

@@ -6,7 +6,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import java.util.List;
 import java.util.Optional;
 
-/** The results of a transaction that took effect, by operation or by its index from 0. */
+/** The results of a committed transaction, looked up by operation or by zero-based index. */
 public final class TxnResult {
   private final List<Request<?>> requests;
   private final List<Command> ops;
@@ -27,7 +27,7 @@ public final class TxnResult {
   }
 
   /**
-   * The result of an operation, of the type that it has outside a transaction.
+   * Returns the result of an operation, of the type that it has outside a transaction.
    *
    * {@snippet :
    * Request.Add credit = Request.add("bob", 10);
@@ -49,7 +49,7 @@ public final class TxnResult {
   }
 
   /**
-   * The value that an operation has read; empty when its key was absent.
+   * Returns the value that an operation has read, or empty if its key was absent.
    *
    * {@snippet :
    * TxnResult both = client.execute(Request.txn(Request.get("a"), Request.get("b"))).orElseThrow();
@@ -66,7 +66,7 @@ public final class TxnResult {
   }
 
   /**
-   * The counter's value after an add.
+   * Returns the counter's value after an add.
    *
    * {@snippet :
    * long visits = client.execute(Request.txn(Request.add("visits", 1))).orElseThrow().sum(0);
@@ -82,7 +82,7 @@ public final class TxnResult {
   }
 
   /**
-   * The revision in an operation's result; 0 when its key was absent and stayed so.
+   * Returns the revision in an operation's result, or 0 if the key was and remains absent.
    *
    * {@snippet :
    * long revision = client.execute(Request.txn(Request.put("a", "1"))).orElseThrow().revision(0);
@@ -93,7 +93,7 @@ public final class TxnResult {
   }
 
   /**
-   * The number of operations.
+   * Returns the number of operations.
    *
    * {@snippet :
    * int operations = client.execute(Request.txn(Request.get("a"))).orElseThrow().size();

@@ -5,8 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Encodes text, and refuses half of a surrogate pair as the HTTP API does. The JDK would replace it
- * with a question mark, so that different texts became one key.
+ * Encodes text as UTF-8, and rejects an unpaired surrogate as the HTTP API does. The JDK would
+ * substitute a question mark, which would map different strings to the same key.
  */
 final class Utf8 {
   private Utf8() {}

@@ -14,9 +14,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Follows the changes of some keys of a {@link Keyspace}: each change once, in order, and all of
- * one revision together. It holds no connection and no memory between two calls, so it needs no
- * closing. Not thread-safe.
+ * Follows the changes of some keys of a {@link Keyspace} (an etcd-compatible MVCC store). Each
+ * change is delivered once and in order, and the changes of one revision are delivered together. A
+ * watch holds no connection and no memory between two calls, so it needs no closing. Not
+ * thread-safe.
  *
  * {@snippet :
  * Watch watch = client.keyspace().watch("services/");
@@ -42,8 +43,8 @@ public final class Watch {
   }
 
   /**
-   * The first revision that this watch has not returned yet. Start a new watch there to resume, in
-   * any process.
+   * Returns the first revision that this watch has not returned yet. Start a new watch there to
+   * resume, in any process.
    *
    * {@snippet :
    * long next = client.keyspace().watch("services/").revision();
@@ -87,8 +88,8 @@ public final class Watch {
   }
 
   /**
-   * A revision that has not been reached is of another history, such as that before a restore. The
-   * watch would skip all changes up to it.
+   * Rejects a cursor that is ahead of the keyspace. Such a revision comes from another history,
+   * such as the one before a restore, and the watch would skip all changes up to it.
    *
    * @param seen the newest revision of some replica, which may lag
    */
@@ -105,7 +106,9 @@ public final class Watch {
   }
 
   /**
-   * @param kv the event's, with the revision that users see
+   * Converts an event to the public type.
+   *
+   * @param kv the event's key and value, with the revision that users see
    */
   static Change change(Event event, KeyValue kv) {
     return event.getType() == EventType.DELETE

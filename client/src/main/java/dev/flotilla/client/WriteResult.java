@@ -1,10 +1,10 @@
 package dev.flotilla.client;
 
 /**
- * Result of a put, delete or touch.
+ * The result of a put, delete or touch (a change of only the time to live).
  *
- * @param revision of the key from now on. It grows with every write of the key, deletes included,
- *     and stays the same when the key is touched; 0 when the key to delete or touch was absent
+ * @param revision the key's revision after the request, or 0 if the key to delete or touch was
+ *     absent. Every put or delete raises the revision, but a touch does not
  * @param existed whether the key existed before
  */
 public record WriteResult(long revision, boolean existed) {}

@@ -10,7 +10,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 
-/** The health indicator for Spring Boot 3, whose types are in another package than those of 4. */
+/**
+ * Configures the health indicator for Spring Boot 3, whose health types are in a different package
+ * than in Spring Boot 4.
+ */
 @AutoConfiguration(after = FlotillaAutoConfiguration.class)
 @ConditionalOnClass(name = "org.springframework.boot.actuate.health.HealthIndicator")
 @ConditionalOnProperty(name = "management.health.flotilla.enabled", matchIfMissing = true)

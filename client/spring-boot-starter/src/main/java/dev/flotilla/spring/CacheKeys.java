@@ -28,9 +28,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names cache keys, in the same way in every JVM. A short string is its own name. Any other key is
- * named by a hash of its types and contents, because {@code toString()} gives {@code 1L} and {@code
- * "1"} the same text, and Java's serialization gives equal sets different bytes.
+ * Converts Spring cache keys to strings that are the same in every JVM. A short string is used as
+ * it is. Any other key becomes a hash of its types and contents, because {@code toString()} gives
+ * {@code 1L} and {@code "1"} the same text, and Java serialization may give equal sets different
+ * bytes.
  */
 final class CacheKeys {
   private static final String HASHED = "#";
@@ -50,7 +51,8 @@ final class CacheKeys {
   private CacheKeys() {}
 
   /**
-   * Empty if a part of the key has only an identity, which no other JVM shares, or is too large.
+   * Returns the key's string form, or empty if the key is too large or contains an object that has
+   * only identity semantics, which no other JVM could reproduce.
    */
   static Optional<String> name(Object key) {
     if (key instanceof String text
@@ -66,7 +68,7 @@ final class CacheKeys {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // a cycle leads back to the same object
+  @SuppressWarnings("ReferenceEquality") // Cycles are detected by identity.
   private byte[] hash(@Nullable Object value) {
     if (value == null) {
       return combine("null", List.of());
@@ -142,7 +144,7 @@ final class CacheKeys {
       Field[] fields = type.getDeclaredFields();
       Arrays.sort(fields, Comparator.comparing(Field::getName));
       for (Field field : fields) {
-        // Classes of the JDK, such as Date, keep their value in transient fields.
+        // JDK classes such as Date keep their value in transient fields.
         if (Modifier.isStatic(field.getModifiers())
             || (Modifier.isTransient(field.getModifiers()) && !isOfJdk(type))) {
           continue;
@@ -159,14 +161,17 @@ final class CacheKeys {
         }
       }
     }
-    // Without fields, the state of a class of the JDK is out of sight.
+    // A JDK class without visible fields has state that reflection cannot reach.
     if (values.isEmpty() && isOfJdk(value.getClass())) {
       throw new NoValueException();
     }
     return values;
   }
 
-  /** For the JDK's numbers, dates and the like, whose fields are closed to reflection. */
+  /**
+   * Hashes a value's serialized form. Used for JDK types such as numbers and dates, whose fields
+   * are closed to reflection.
+   */
   private static byte[] serialized(Serializable value) {
     MessageDigest digest = sha256();
     try (ObjectOutputStream out =

@@ -28,8 +28,9 @@ import org.springframework.core.serializer.DefaultSerializer;
 import org.springframework.core.serializer.support.SerializationDelegate;
 
 /**
- * Defines each bean that the application does not define itself. Metrics need none: the client
- * reports to Micrometer's global registry, which Spring Boot publishes.
+ * Auto-configures the Flotilla client, cache manager, tracer and health indicator, unless the
+ * application defines them. Metrics need no bean, because the client reports to Micrometer's global
+ * registry, which Spring Boot publishes.
  */
 @AutoConfiguration(
     beforeName = {
@@ -71,8 +72,8 @@ public final class FlotillaAutoConfiguration {
     if (file != null) {
       builder.token(new TokenFile(file));
     } else if (token != null && !token.isBlank()) {
-      // The command line's variable also binds to the property, in applications that never meant
-      // it.
+      // Spring also binds the CLI's FLOTILLA_TOKEN variable to this property, even in applications
+      // that do not intend to use a token.
       if (token.equals(System.getenv("FLOTILLA_TOKEN"))
           && properties.addresses().stream().noneMatch(address -> address.contains("://"))) {
         LOG.warn("FLOTILLA_TOKEN is not used, because flotilla.addresses names no balancer");
@@ -87,7 +88,10 @@ public final class FlotillaAutoConfiguration {
         new DefaultSerializer(), new DefaultDeserializer(classes.getClassLoader()));
   }
 
-  /** For applications with {@code @EnableCaching} that have chosen no other cache. */
+  /**
+   * Creates the cache manager for applications that use {@code @EnableCaching} and have chosen no
+   * other cache.
+   */
   @Bean
   @ConditionalOnBean(CacheAspectSupport.class)
   @ConditionalOnMissingBean(CacheManager.class)
@@ -105,7 +109,8 @@ public final class FlotillaAutoConfiguration {
   }
 
   /**
-   * It asks for the application's bean late, so the order of auto-configurations does not matter.
+   * Configures tracing. The {@code OpenTelemetry} bean is looked up lazily, so the order of
+   * auto-configurations does not matter.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(OpenTelemetry.class)

@@ -30,8 +30,9 @@ import org.springframework.cache.support.AbstractValueAdaptingCache;
 import org.springframework.core.serializer.support.SerializationDelegate;
 
 /**
- * One cache. Reads are linearizable, so no instance sees an entry that another has evicted. An
- * entry that cannot be read is a miss, and a value that is too large is not stored.
+ * A Spring cache whose entries are stored in Flotilla. Reads are linearizable, so no application
+ * instance sees an entry that another has evicted. An entry that cannot be deserialized is a miss,
+ * and a value that is too large is not stored.
  */
 final class FlotillaCache extends AbstractValueAdaptingCache {
   private static final Log LOG = LogFactory.getLog(FlotillaCache.class);
@@ -82,7 +83,10 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     return keyOf(key).flatMap(client::get).flatMap(this::read).orElse(null);
   }
 
-  /** Empty for an entry that another version of the application wrote in another form. */
+  /**
+   * Deserializes an entry, or returns empty if that fails, as when another version of the
+   * application wrote the entry.
+   */
   private Optional<Object> read(StoredValue stored) {
     try {
       return Optional.of(format.deserializeFromByteArray(stored.bytes()));
@@ -99,7 +103,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // Spring's caches have no type
+  @SuppressWarnings("unchecked") // Spring's caches are untyped.
   public <T> @Nullable T get(Object key, Callable<T> loader) {
     ValueWrapper cached = get(key);
     if (cached != null) {
@@ -132,13 +136,13 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   }
 
   @Override
-  @SuppressWarnings("NullAway") // a future of null is Spring's cache miss
+  @SuppressWarnings("NullAway") // A future of null means a cache miss.
   public CompletableFuture<?> retrieve(Object key) {
     return CompletableFuture.supplyAsync(() -> get(key), BLOCKING);
   }
 
   @Override
-  @SuppressWarnings("NullAway") // null only where the loader gave null
+  @SuppressWarnings("NullAway") // The result is null only if the loader's is.
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
     CompletableFuture<T> result = new CompletableFuture<>();
     BLOCKING.execute(() -> {
@@ -165,14 +169,14 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
             client.execute(write(stored, value));
           } catch (NotAppliedException e) {
             requireTooLarge(e);
-            client.delete(stored); // the entry has an older value
+            client.delete(stored); // Remove the old value, which is stale.
           }
         });
   }
 
   /**
-   * The key and the time to live are valid, so only its size or a missing right can make an entry
-   * invalid.
+   * Logs a rejection that was caused by the entry's size, and rethrows any other. The key and the
+   * TTL are known to be valid, so {@code INVALID} means either the size or a missing permission.
    */
   private void requireTooLarge(NotAppliedException refusal) {
     if (refusal.reason() != Outcome.Reason.INVALID
@@ -190,7 +194,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     }
     Request.Put put = write(stored, value);
     Conditional<WriteResult> attempt = put.ifAbsent();
-    // An attempt is repeated only if another caller has changed the entry since the last one.
+    // The loop retries only if another caller has changed the entry concurrently.
     for (int i = 0; i < MAX_ATTEMPTS; i++) {
       try {
         if (client.execute(attempt).isPresent()) {
@@ -240,7 +244,10 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     }
   }
 
-  /** Empty for a key that cannot be told from others. Nothing is cached under it. */
+  /**
+   * Returns the database key, or empty if the cache key has no stable encoding, in which case
+   * nothing is cached.
+   */
   private Optional<String> keyOf(Object key) {
     Optional<String> named = CacheKeys.name(key);
     if (named.isEmpty()) {

@@ -11,7 +11,10 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.serializer.support.SerializationDelegate;
 
-/** Caches that all instances of an application share, as keys {@code cache/NAME/KEY}. */
+/**
+ * A Spring {@code CacheManager} whose caches are stored in Flotilla, and so are shared by all
+ * instances of an application. By default, entries have keys of the form {@code cache/NAME/KEY}.
+ */
 public final class FlotillaCacheManager implements CacheManager {
   private final FlotillaClient client;
   private final String prefix;
@@ -20,8 +23,10 @@ public final class FlotillaCacheManager implements CacheManager {
   private final Map<String, Cache> caches = new ConcurrentHashMap<>();
 
   /**
-   * @param timeToLive of each entry, from its last write
-   * @param format turns values into bytes and back
+   * Creates a manager whose caches all have the same TTL.
+   *
+   * @param timeToLive the TTL of each entry, counted from its last write
+   * @param format serializes and deserializes the values
    */
   public FlotillaCacheManager(
       FlotillaClient client, Duration timeToLive, SerializationDelegate format) {
@@ -29,9 +34,11 @@ public final class FlotillaCacheManager implements CacheManager {
   }
 
   /**
-   * @param prefix of the keys instead of {@code cache/}
-   * @param timeToLive gives that of a cache's entries for the cache's name
-   * @param format turns values into bytes and back
+   * Creates a manager with a custom key prefix and a TTL per cache.
+   *
+   * @param prefix the key prefix to use instead of {@code cache/}
+   * @param timeToLive maps a cache's name to the TTL of its entries
+   * @param format serializes and deserializes the values
    */
   public FlotillaCacheManager(
       FlotillaClient client,

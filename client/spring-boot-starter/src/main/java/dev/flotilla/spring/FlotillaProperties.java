@@ -10,21 +10,22 @@ import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties {@code flotilla.*}.
+ * The {@code flotilla.*} configuration properties.
  *
- * @param addresses Nodes (host:port) or balancers (http://host:port). A token needs a balancer.
+ * @param addresses Addresses of nodes (host:port) or balancers (http://host:port). Token
+ *     authentication requires a balancer.
  * @param clusterId The id of the cluster. If it is set, the client refuses any other cluster.
  * @param timeout How long a request may take, retries included.
- * @param connectTimeout How long the application's start waits for the cluster.
+ * @param connectTimeout How long the application waits for the cluster at startup.
  * @param healthTimeout How long a health check waits for a group.
- * @param cacheTtl How long an entry lives in a cache that has no time of its own.
- * @param tls Certificates. Without them, nodes are called in plain text.
- * @param token The token to log in with. The client then talks to balancers only.
- * @param tokenFile A file with the token to log in with. It is read again when the token changes.
- * @param throughBalancers Whether the client talks to balancers only, even without a token.
- * @param keyPrefix What the keys of caches and sessions begin with, such as shop/.
- * @param cacheTtls How long an entry lives, by the name of its cache.
- * @param session Spring Session.
+ * @param cacheTtl The default TTL of cache entries.
+ * @param tls The TLS certificates. Without them, connections to nodes are plaintext.
+ * @param token The token to log in with. The client then connects to balancers only.
+ * @param tokenFile A file with the token to log in with. Changes to the file are picked up.
+ * @param throughBalancers Whether the client connects to balancers only, even without a token.
+ * @param keyPrefix The prefix of all cache and session keys, such as shop/.
+ * @param cacheTtls The TTL of cache entries, by cache name.
+ * @param session The settings for Spring Session.
  */
 @ConfigurationProperties("flotilla")
 public record FlotillaProperties(
@@ -52,7 +53,7 @@ public record FlotillaProperties(
     });
   }
 
-  /** Properties without a token, a prefix, or caches with times of their own. */
+  /** Creates properties without a token, a key prefix or per-cache TTLs. */
   public FlotillaProperties(
       List<String> addresses,
       @Nullable String clusterId,
@@ -77,7 +78,7 @@ public record FlotillaProperties(
         new Sessions(true));
   }
 
-  /** Leaves out the token. */
+  /** Returns a description that omits the token. */
   @Override
   public String toString() {
     return "FlotillaProperties[addresses=" + addresses + ", keyPrefix=" + keyPrefix + "]";
@@ -88,7 +89,7 @@ public record FlotillaProperties(
    *
    * @param ca The certificate authorities to trust. A client with a token needs only this file.
    * @param certificate The certificate of this application.
-   * @param key The key of the certificate.
+   * @param key The private key of the certificate.
    */
   public record Certificates(Path ca, @Nullable Path certificate, @Nullable Path key) {
     public Certificates {
@@ -100,9 +101,10 @@ public record FlotillaProperties(
   }
 
   /**
-   * The properties {@code flotilla.session.*}.
+   * The {@code flotilla.session.*} configuration properties.
    *
-   * @param enabled Whether HTTP sessions are stored in Flotilla if Spring Session is there.
+   * @param enabled Whether HTTP sessions are stored in Flotilla if Spring Session is on the class
+   *     path.
    */
   public record Sessions(@DefaultValue("true") boolean enabled) {}
 }

@@ -10,21 +10,22 @@ import org.springframework.session.MapSession;
 import org.springframework.session.Session;
 
 /**
- * A session of a {@link FlotillaSessionRepository}. It remembers what has changed since it was
- * stored, so that a save keeps the changes of concurrent requests. Not thread-safe.
+ * An HTTP session of a {@link FlotillaSessionRepository}. The session tracks what has changed since
+ * it was loaded or saved, so that a save can be merged with the changes of concurrent requests.
+ * This class is not thread-safe.
  */
 public final class FlotillaSession implements Session {
   private final Set<String> changedAttributes = new HashSet<>();
   private MapSession content;
 
-  /** Null until the first save. */
+  /** The id under which the session is stored, or null before the first save. */
   private @Nullable String storedId;
 
   private long revision;
   private boolean changed;
   private boolean intervalChanged;
 
-  /** A session that has not been stored. */
+  /** Creates a session that has not been stored yet. */
   FlotillaSession(MapSession content) {
     this.content = content;
     this.changed = true;
@@ -44,7 +45,7 @@ public final class FlotillaSession implements Session {
     return storedId;
   }
 
-  /** Of the stored session that the content is based on. */
+  /** Returns the revision of the stored session on which the content is based. */
   long revision() {
     return revision;
   }
@@ -53,12 +54,15 @@ public final class FlotillaSession implements Session {
     return changed;
   }
 
-  /** Applies this session's changes to a newer stored one, which becomes the content. */
+  /**
+   * Applies this session's changes to a newer stored version, and adopts the result as this
+   * session's content.
+   */
   void mergeInto(FlotillaSession newer) {
     MapSession merged = newer.content;
     merged.setId(getId());
     for (String name : changedAttributes) {
-      merged.setAttribute(name, content.getAttribute(name)); // null removes it
+      merged.setAttribute(name, content.getAttribute(name)); // A null value removes the attribute.
     }
     if (intervalChanged) {
       merged.setMaxInactiveInterval(getMaxInactiveInterval());
@@ -91,7 +95,7 @@ public final class FlotillaSession implements Session {
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // Spring Session's signature
+  @SuppressWarnings("TypeParameterUnusedInFormals") // Spring Session dictates the signature.
   public <T> @Nullable T getAttribute(String name) {
     return content.getAttribute(name);
   }

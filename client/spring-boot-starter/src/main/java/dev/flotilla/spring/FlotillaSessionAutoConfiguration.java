@@ -20,8 +20,8 @@ import org.springframework.session.SessionRepository;
 import org.springframework.session.config.annotation.web.http.EnableSpringHttpSession;
 
 /**
- * Stores HTTP sessions in Flotilla, for an application that has Spring Session and no other store
- * for it.
+ * Stores HTTP sessions in Flotilla if the application uses Spring Session and has no other session
+ * store.
  */
 @AutoConfiguration(
     after = FlotillaAutoConfiguration.class,
@@ -54,7 +54,10 @@ public final class FlotillaSessionAutoConfiguration {
         FlotillaAutoConfiguration.javaSerialization(classes));
   }
 
-  /** Spring Boot's own properties, whose classes differ between its versions. */
+  /**
+   * Returns the session timeout from Spring Boot's standard properties. The properties are bound by
+   * name, because their classes differ between Spring Boot versions.
+   */
   private static Duration timeout(Binder properties) {
     String text =
         properties
@@ -62,7 +65,8 @@ public final class FlotillaSessionAutoConfiguration {
             .orElseGet(() ->
                 properties.bind("server.servlet.session.timeout", String.class).orElse("30m"));
     Duration timeout = DurationStyle.detectAndParse(text, ChronoUnit.SECONDS);
-    // To a servlet container, zero means never.
+    // A servlet container uses zero for "never expires", whereas Spring Session uses a negative
+    // value.
     return timeout.isZero() ? Duration.ofSeconds(-1) : timeout;
   }
 

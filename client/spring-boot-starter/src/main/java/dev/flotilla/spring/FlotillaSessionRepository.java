@@ -16,15 +16,19 @@ import org.springframework.session.MapSession;
 import org.springframework.session.SessionRepository;
 
 /**
- * Stores each HTTP session as one key that expires with it. Concurrent requests of a session keep
- * each other's changes of different attributes. A session that was deleted, or has got another id,
- * is not brought back by a request that still has it.
+ * A Spring Session repository that stores each HTTP session as one key with a TTL. Saves use
+ * optimistic concurrency control, so concurrent requests that change different attributes do not
+ * overwrite each other. A request that still holds a session cannot resurrect it after it was
+ * deleted or its id was changed.
  */
 public final class FlotillaSessionRepository implements SessionRepository<FlotillaSession> {
   private static final Log LOG = LogFactory.getLog(FlotillaSessionRepository.class);
   private static final int MAX_ATTEMPTS = 1_000;
 
-  /** An id comes from a cookie, so it may be too long for a key. */
+  /**
+   * The maximum length of a session id. Ids come from cookies, so they could otherwise exceed the
+   * key size limit.
+   */
   private static final int MAX_ID_CHARS = 200;
 
   private final FlotillaClient client;
@@ -33,9 +37,11 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
   private final SerializationDelegate format;
 
   /**
-   * @param prefix of the keys, which end with the session's id
-   * @param timeout after which an unused session expires; negative = never
-   * @param format turns a {@link MapSession} into bytes and back
+   * Creates a repository.
+   *
+   * @param prefix the key prefix, to which the session id is appended
+   * @param timeout the idle time after which a session expires, or a negative value for no expiry
+   * @param format serializes and deserializes a {@link MapSession}
    */
   public FlotillaSessionRepository(
       FlotillaClient client, String prefix, Duration timeout, SerializationDelegate format) {
@@ -54,7 +60,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
 
   @Override
   public void save(FlotillaSession session) {
-    // An attempt is repeated only if another request has saved the session since the last one.
+    // The loop retries only if another request has saved the session concurrently.
     for (int i = 0; i < MAX_ATTEMPTS; i++) {
       if (!session.isChanged() || trySave(session)) {
         return;
@@ -76,7 +82,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
     if (session.getId().equals(storedId)) {
       written = client.execute(put.ifRevision(session.revision()));
     } else if (storedId == null
-        // The old id ends first: after a failure in between, it must not be the one that works.
+        // Delete the old id first, so that a failure between the two writes cannot leave it valid.
         || client
             .execute(Request.delete(prefix + storedId).ifRevision(session.revision()))
             .isPresent()) {
@@ -110,7 +116,10 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
             .orElse(null);
   }
 
-  /** Empty for a session that another version of the application wrote in another form. */
+  /**
+   * Deserializes a session, or returns empty if that fails, as when another version of the
+   * application wrote the session.
+   */
   private Optional<FlotillaSession> read(StoredValue stored) {
     try {
       MapSession content = (MapSession) format.deserializeFromByteArray(stored.bytes());

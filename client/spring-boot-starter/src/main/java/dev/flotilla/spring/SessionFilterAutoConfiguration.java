@@ -11,9 +11,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.session.web.http.SessionRepositoryFilter;
 
 /**
- * Registers Spring Session's filter where Spring Boot has not, as in Boot 4 without its session
- * module. A filter that is only a bean misses error pages and asynchronous answers, so Spring
- * Security would find nobody signed in there.
+ * Registers Spring Session's servlet filter if Spring Boot has not, as in Spring Boot 4 without its
+ * session module. A filter that is merely declared as a bean is skipped for error and async
+ * dispatches, in which Spring Security would then find no authenticated user.
  */
 @AutoConfiguration(
     after = FlotillaSessionAutoConfiguration.class,
@@ -33,7 +33,7 @@ final class SessionFilterAutoConfiguration {
   @Bean
   DelegatingFilterProxyRegistrationBean flotillaSessionFilterRegistration() {
     var registration = new DelegatingFilterProxyRegistrationBean(FILTER);
-    // A name of its own, because the application may register the filter too.
+    // Use a distinct name, because the application may register the filter too.
     registration.setName("flotillaSessionFilter");
     registration.setDispatcherTypes(
         DispatcherType.REQUEST, DispatcherType.ERROR, DispatcherType.ASYNC);

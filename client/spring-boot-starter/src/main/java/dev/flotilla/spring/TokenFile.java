@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The token in a file that may be replaced. It is read at most once a second. Thread-safe. */
+/**
+ * Supplies an authentication token from a file that may be replaced at runtime. The file is read at
+ * most once per second. This class is thread-safe.
+ */
 final class TokenFile implements Supplier<String> {
   private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -16,7 +19,9 @@ final class TokenFile implements Supplier<String> {
   private volatile long readNanos = System.nanoTime();
 
   /**
-   * @throws UncheckedIOException when the file cannot be read or is empty
+   * Reads the initial token.
+   *
+   * @throws UncheckedIOException if the file is unreadable or empty
    */
   TokenFile(Path file) {
     this.file = file;
@@ -43,7 +48,7 @@ final class TokenFile implements Supplier<String> {
       try {
         token = read(file);
       } catch (IOException e) {
-        // The file is being replaced. The last token serves until the next read.
+        // The file is probably being replaced. Keep the last token until the next read.
       }
     }
     return token;

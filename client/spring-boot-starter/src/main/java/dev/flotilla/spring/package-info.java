@@ -1,7 +1,8 @@
 /**
- * Flotilla in Spring Boot applications: the client as a bean, caches, health.
+ * Spring Boot auto-configuration for Flotilla: a client bean, a cache manager, a session repository
+ * and a health indicator.
  *
- * <p>This package is public: programs that use it keep working in later releases.
+ * <p>This package is public API, and stays compatible in later releases.
  */
 @NullMarked
 package dev.flotilla.spring;

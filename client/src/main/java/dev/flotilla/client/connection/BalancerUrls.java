@@ -2,13 +2,15 @@ package dev.flotilla.client.connection;
 
 import java.net.URI;
 
-/** The URLs of a balancer's routes. */
+/** Builds the URLs of a balancer's HTTP endpoints. */
 public final class BalancerUrls {
   private BalancerUrls() {}
 
   /**
-   * @param balancer may have a path, below which a proxy serves it
-   * @param route begins with a slash
+   * Appends a route to a base URL.
+   *
+   * @param balancer the base URL, which may include the path prefix of a reverse proxy
+   * @param route the endpoint's path, beginning with a slash
    */
   public static URI of(URI balancer, String route) {
     return balancer.resolve(

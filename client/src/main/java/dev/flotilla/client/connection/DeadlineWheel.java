@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A hashed timing wheel (Varghese and Lauck, "Hashed and Hierarchical Timing Wheels", SOSP 1987).
  * Adding and removing an item is O(1). Each bucket holds the items whose deadline falls into its
- * tick, or a whole number of turns later, as an intrusive linked list. Not thread-safe.
+ * tick, or a whole number of revolutions later, as an intrusive linked list. Not thread-safe.
  *
  * <p>An item never expires before its deadline, and at most one tick after the first {@link
  * #advance} that reaches it.
@@ -30,6 +30,8 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
   private int size;
 
   /**
+   * Creates an empty wheel.
+   *
    * @param bucketCount a power of two
    */
   DeadlineWheel(int bucketCount, long tickNanos, long nowNanos) {
@@ -71,7 +73,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
     size++;
   }
 
-  /** Does nothing when the item is on no wheel. */
+  /** Removes the item if it is on a wheel. */
   void remove(Item item) {
     Item previous = item.previous;
     Item next = item.next;
@@ -85,7 +87,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
     size--;
   }
 
-  /** Time until the next item may expire; a whole turn when the wheel is empty. */
+  /** Returns the time until the next item may expire, or one revolution if the wheel is empty. */
   long nanosToNext(long nowNanos) {
     for (long tick = currentTick + 1; tick < currentTick + buckets.length; tick++) {
       Item head = buckets[(int) (tick & (buckets.length - 1))];
@@ -99,7 +101,7 @@ final class DeadlineWheel<T extends DeadlineWheel.Item> {
   /** Removes every item whose deadline has passed and passes it to {@code expired}. */
   void advance(long nowNanos, Consumer<T> expired) {
     long nowTick = Math.floorDiv(nowNanos - originNanos, tickNanos);
-    // After a long pause one turn visits every bucket; more would visit buckets twice.
+    // After a long pause one revolution visits every bucket; more would visit buckets twice.
     long from = Math.max(currentTick + 1, nowTick - buckets.length + 1);
     currentTick = Math.max(currentTick, nowTick);
     for (long tick = from; tick <= nowTick; tick++) {

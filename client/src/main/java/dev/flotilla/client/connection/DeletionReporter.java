@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Sends the record of a mass deletion to all nodes. The record then outlives its sender, and every
- * balancer finds it among the nodes' events. A node that is down misses it. Thread-safe.
+ * Sends the audit record of a mass deletion, such as a delete by prefix, to all nodes. The record
+ * then outlives its sender, and every balancer finds it among the nodes' events. A node that is
+ * down does not get the record. Thread-safe.
  */
 public final class DeletionReporter implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 5;
@@ -25,6 +26,8 @@ public final class DeletionReporter implements AutoCloseable {
   private volatile CompletableFuture<Void> lastReport = CompletableFuture.allOf();
 
   /**
+   * Creates a reporter.
+   *
    * @param addresses supplies the nodes' current gRPC addresses
    */
   public DeletionReporter(Network network, Supplier<List<String>> addresses) {
@@ -32,7 +35,10 @@ public final class DeletionReporter implements AutoCloseable {
     this.addresses = addresses;
   }
 
-  /** Completes normally as soon as one node has the record, or all calls have failed. */
+  /**
+   * Sends the record. The future completes normally as soon as one node has the record, or all
+   * calls have failed.
+   */
   public CompletableFuture<Void> report(MassDeletion deletion) {
     List<String> nodes = addresses.get();
     channels.retainOnly(nodes);

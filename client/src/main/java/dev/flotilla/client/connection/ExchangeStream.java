@@ -17,20 +17,24 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Exchange stream on a connection of its own. It connects on {@link #start}, is dead after its
- * first failure, and is never reused. A new attempt uses a new channel, which avoids gRPC's
- * back-off and resolves the host name again. Callbacks and all methods run on one event loop.
+ * A bidirectional gRPC stream (the {@code Exchange} RPC) that carries batches of requests to a node
+ * over a dedicated connection. The stream connects on {@link #start}, is closed after its first
+ * failure, and is never reused. A new attempt uses a new channel, which avoids gRPC's back-off and
+ * resolves the host name again. Callbacks and all methods run on one event loop.
  */
 final class ExchangeStream {
 
-  /** Called on the event loop, and never after {@link ExchangeStream#abandon}. */
+  /**
+   * Receives the stream's events. Called on the event loop, and never after {@link
+   * ExchangeStream#abandon}.
+   */
   interface Listener {
-    /** The stream accepts more requests. First called when it is connected. */
+    /** Called when the stream accepts more requests, for the first time when it has connected. */
     void onReady();
 
     void onReplies(List<Reply> replies);
 
-    /** Called once, as the last call. */
+    /** Called once when the stream ends. No other callback follows. */
     void onClosed(Status status);
   }
 
@@ -44,8 +48,8 @@ final class ExchangeStream {
   private boolean closed;
 
   /**
-   * Call {@link #start} next. Two steps, because callbacks need the owner to know the stream
-   * already.
+   * Creates the channel. {@link #start} is a separate step, because the owner must have stored this
+   * stream before the first callback.
    */
   ExchangeStream(Network network, NodeAddress address, EventLoop loop, Listener listener) {
     this.loop = loop;
@@ -54,6 +58,8 @@ final class ExchangeStream {
   }
 
   /**
+   * Opens the stream.
+   *
    * @param control whether to call the service {@code Control} instead of {@code Client}
    */
   void start(boolean control) {
@@ -68,7 +74,7 @@ final class ExchangeStream {
     return !closed && requests != null && requests.isReady();
   }
 
-  /** Call only when {@link #isReady}. */
+  /** Sends a batch. Call only when {@link #isReady}. */
   void send(RequestBatch batch) {
     if (requests != null) {
       requests.onNext(batch);

@@ -19,13 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One multiplexed stream per node, and one for large answers on a connection of its own. The set of
- * nodes follows the groups' members.
+ * The gRPC connections to all nodes. Each node has one multiplexed stream for ordinary requests,
+ * and a second connection for large responses. Nodes are added and removed as the groups' members
+ * change.
  */
 public final class GrpcConnections implements NodeConnections {
   private static final Logger log = LoggerFactory.getLogger(GrpcConnections.class);
 
-  /** Time for the requests in flight to a removed node before its connection closes. */
+  /** How long the requests in flight to a removed node may take before its connection closes. */
   private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final NodeClient.Options options;
@@ -57,6 +58,8 @@ public final class GrpcConnections implements NodeConnections {
   }
 
   /**
+   * Creates the connections, which open on first use.
+   *
    * @param addresses {@code host:port} of each node's gRPC server by node id
    * @throws IllegalArgumentException when an address is malformed
    */
@@ -123,7 +126,10 @@ public final class GrpcConnections implements NodeConnections {
     closeDrained();
   }
 
-  /** Empty when the address is invalid; requests to the node are then refused. */
+  /**
+   * Returns the normalised address, or an empty string if it is invalid. Requests to the node are
+   * then rejected.
+   */
   private static String parse(int node, String text) {
     try {
       return NodeAddress.parse(text).toString();

@@ -37,11 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Client of one node. Requests of all threads share one Exchange stream, multiplexed by id and
+ * The client of one node. Requests of all threads share one gRPC stream, multiplexed by id and
  * batched without delay. Answers arrive in any order.
  *
- * <p>Every request is answered exactly once, with an outcome. Without an answer from the node it
- * is:
+ * <p>Every request is answered exactly once, with an outcome. If the node does not reply, the
+ * outcome is:
  *
  * <ul>
  *   <li>no connection, or waiting for back-off after a failure: NOT_APPLIED, UNAVAILABLE;
@@ -52,20 +52,22 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The router limits the requests in flight, so this class does not.
  *
- * <p>It connects when there is a request to send. One event loop owns all state; submitting threads
- * only enqueue and wake it once per batch. Callbacks run on that loop, or on the submitting thread
- * when the request is refused at once, and must not block.
+ * <p>The client connects when there is a request to send. One event loop owns all state; submitting
+ * threads only enqueue and wake it once per batch. Callbacks run on that loop, or on the submitting
+ * thread when the request is refused immediately, and must not block.
  */
 public final class NodeClient implements NodeChannel, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeClient.class);
 
   /**
-   * @param maxRequestBytes a larger body is refused with TOO_LARGE
-   * @param maxBackoffMillis longest pause between two attempts to connect
-   * @param maxUnanswered requests sent and not answered; more wait here
-   * @param idleMillis the connection closes after this long without a request; 0 = never
-   * @param control whether to call the service {@code Control}, which needs the role of a node
-   * @param internal whether it belongs to a balancer or a node, and not to an application
+   * The settings of a client.
+   *
+   * @param maxRequestBytes the size above which a request is rejected with TOO_LARGE
+   * @param maxBackoffMillis the longest pause between two attempts to connect
+   * @param maxUnanswered the maximum number of requests in flight; further ones are queued
+   * @param idleMillis the idle time after which the connection closes, or 0 to keep it open
+   * @param control whether to call the service {@code Control}, which requires the role of a node
+   * @param internal whether the client belongs to a balancer or a node rather than an application
    */
   public record Options(
       String clusterId,
@@ -86,7 +88,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       }
     }
 
-    /** Options for the service {@code Client}. */
+    /** Creates options for the gRPC service {@code Client}. */
     public Options(
         String clusterId,
         int maxRequestBytes,
@@ -100,19 +102,26 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return new Options(clusterId, TxnLimits.MAX_STEP_BYTES, 200, Integer.MAX_VALUE, 0);
     }
 
-    /** Options for the control plane, whose commands a node proposes as its own. */
+    /**
+     * Returns options for the control plane, whose commands a node proposes as internal commands.
+     */
     public Options forControl() {
       return new Options(
           clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true, true);
     }
 
-    /** Options for a balancer or a node, whose requests are not counted as an application's. */
+    /**
+     * Returns options for a balancer or a node, whose requests are not counted as an application's.
+     */
     public Options forInternal() {
       return new Options(
           clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, control, true);
     }
 
-    /** Options for large responses. Few are in flight at a time, to limit the node's memory use. */
+    /**
+     * Returns options for large responses. Few are in flight at a time, to limit the node's memory
+     * use.
+     */
     Options forLargeAnswers() {
       return new Options(
           clusterId,
@@ -149,7 +158,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   // Used by the event loop only.
   private final ArrayDeque<PendingRequest> unsent = new ArrayDeque<>();
-  // Not Netty's LongObjectHashMap: with consecutive ids, each removal scans all entries.
+  // Netty's LongObjectHashMap is unsuitable: with consecutive ids, each removal scans all entries.
   private final Map<Long, PendingRequest> sent = new HashMap<>();
   private final DeadlineWheel<PendingRequest> deadlines;
   private final Backoff backoff;
@@ -168,6 +177,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private String disconnectReason = "not connected yet";
 
   /**
+   * Creates a client, which connects on first use.
+   *
    * @param address {@code host:port} of the node's gRPC server
    */
   public NodeClient(String address, Options options, Network network) {
@@ -188,12 +199,17 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     return address.toString();
   }
 
-  /** Whether the node has answered on the current stream. The next request may still fail. */
+  /**
+   * Returns whether the node has answered on the current stream. The next request may still fail.
+   */
   public boolean isConnected() {
     return connected;
   }
 
-  /** A far node's figure is kept fresh while somebody asks, also without requests to that node. */
+  /**
+   * Returns the round-trip time. If the node is at another site, also triggers a ping when one is
+   * due, which keeps the estimate current even without requests.
+   */
   @Override
   public long roundTripNanos() {
     long nanos = pings.roundTripNanos();
@@ -216,7 +232,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     submit(group, command, null, 0, timeoutMillis, onReply);
   }
 
-  /** The future completes on the event loop, never exceptionally. */
+  /** Sends a command. The future completes on the event loop, never exceptionally. */
   public CompletableFuture<Reply> command(int group, ByteString command, int timeoutMillis) {
     CompletableFuture<Reply> future = new CompletableFuture<>();
     command(group, command, timeoutMillis, future::complete);
@@ -234,7 +250,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     submit(group, query, consistency, minIndex, timeoutMillis, onReply);
   }
 
-  /** The future completes on the event loop, never exceptionally. */
+  /** Sends a query. The future completes on the event loop, never exceptionally. */
   public CompletableFuture<Reply> query(
       int group, ByteString query, ReadConsistency consistency, int timeoutMillis) {
     CompletableFuture<Reply> future = new CompletableFuture<>();
@@ -377,7 +393,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     try {
       request.complete(reply);
     } catch (RuntimeException | Error e) {
-      // The timer would swallow it, and no other request would time out.
+      // The timer would swallow a rethrown exception, and no other request would time out.
       log.error("a caller's reply handler failed, node {}", address, e);
     }
   }
@@ -457,7 +473,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         backoff.reset();
       }
       for (Reply reply : replies) {
-        // null: the request has already timed out
+        // The request is null if it has already timed out. The id 0 marks the reply to a ping.
         PendingRequest request = sent.remove(reply.getId());
         if (request != null) {
           finish(request, reply);
@@ -486,7 +502,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         log.info("stream to node {} ended: {} {}", address, status.getCode(), reason);
         disconnectReason = reason;
       }
-      // A stream that worked is reopened at once: usually the node's process has restarted.
+      // A stream that worked is reopened immediately: usually the node's process has restarted.
       redialAtNanos = System.nanoTime() + (hadAnswered ? 0 : backoff.nextNanos());
       // The service ends a stream with FAILED_PRECONDITION only if it accepted no request from it.
       boolean refused = status.getCode() == Status.Code.FAILED_PRECONDITION;

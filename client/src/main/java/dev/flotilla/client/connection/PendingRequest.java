@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A request of a {@link NodeClient}. After submission only the client's event loop uses it. */
 final class PendingRequest extends DeadlineWheel.Item {
-  /** Added to the size of each body for the size of a batch. */
+  /** The bytes added to each request's body size when computing the size of a batch. */
   static final int OVERHEAD_BYTES = 64;
 
   private final int group;
   private final ByteString body;
 
-  /** Null for a command. */
+  /** The consistency of a query, or null for a command. */
   private final @Nullable ReadConsistency consistency;
 
   private final long minIndex;
@@ -49,7 +49,7 @@ final class PendingRequest extends DeadlineWheel.Item {
     return OVERHEAD_BYTES + body.size();
   }
 
-  /** 0 until the request is passed to a stream. */
+  /** Returns the request's id, or 0 until the request is passed to a stream. */
   long id() {
     return id;
   }
@@ -73,8 +73,8 @@ final class PendingRequest extends DeadlineWheel.Item {
   }
 
   /**
-   * The reply to report when the node did not respond. A command passed to a stream may have
-   * reached the log, so its outcome is unknown. All other requests were not applied.
+   * Returns the reply to report when the node did not respond. A command passed to a stream may
+   * have reached the log, so its outcome is unknown. All other requests were not applied.
    */
   Reply withoutAnswer(ErrorCode error, String message) {
     return consistency == null && id != 0
@@ -90,7 +90,7 @@ final class PendingRequest extends DeadlineWheel.Item {
     return Reply.newBuilder().setOutcome(outcome).setError(error).setMessage(message).build();
   }
 
-  /** Calls back. Must be called once only. */
+  /** Passes the reply to the callback. Must be called only once. */
   void complete(Reply reply) {
     if (completed) {
       throw new IllegalStateException("request " + id + " answered twice");

@@ -4,16 +4,23 @@ import dev.flotilla.proto.link.RoundTrip;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures a connection's round trip. Other answers would include commits and queues. A ping rides
- * on a batch of requests, so a connection without requests stays quiet.
+ * Measures a connection's round-trip time with pings, because the latency of other replies includes
+ * commits and queueing. Pings are piggybacked on batches of requests, so an idle connection sends
+ * nothing.
  *
- * <p>The connection's event loop uses it, and any thread may ask it.
+ * <p>Only the connection's event loop updates the state, and any thread may read the estimate.
  */
 final class Pings {
-  /** A process that has just started is slow, so a long round trip counts only after so many. */
+  /**
+   * The number of samples needed before a long round trip is trusted, because a process that has
+   * just started is slow.
+   */
   private static final int FIRST_PINGS = 4;
 
-  /** For the same reason, the pauses after those grow from this one. */
+  /**
+   * The ping interval after the warm-up samples. It starts short and doubles, because the process
+   * may still be warming up.
+   */
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int MAX_DOUBLINGS = 8;
@@ -21,7 +28,10 @@ final class Pings {
   private final RoundTrip trip = new RoundTrip();
   private int answers;
 
-  /** Once proven, because a ping also waits for large requests and for a busy node. */
+  /**
+   * Whether a sample has shown the node to be in the same data centre. Slow samples do not clear
+   * the flag, because large requests and a busy node also delay a ping.
+   */
   private boolean isNear;
 
   private long sentNanos;
@@ -33,7 +43,7 @@ final class Pings {
     dueNanos = nowNanos;
   }
 
-  /** 0 = unknown. */
+  /** Returns the estimated round-trip time, or 0 if it is unknown. */
   long roundTripNanos() {
     return roundTripNanos;
   }
@@ -42,7 +52,10 @@ final class Pings {
     return !isOpen && nowNanos - dueNanos >= 0;
   }
 
-  /** Whether the next ping should not wait for a request. */
+  /**
+   * Returns whether more warm-up samples are needed, so the next ping should not wait for a
+   * request.
+   */
   boolean isUnsettled() {
     return answers > 0 && roundTripNanos == 0;
   }
@@ -59,7 +72,7 @@ final class Pings {
     trip.add(nowNanos, nowNanos - sentNanos);
     answers = Math.min(answers + 1, FIRST_PINGS + MAX_DOUBLINGS);
     boolean looksNear = trip.distanceNanos() == 0;
-    // Only this sample proves it, because older ones may be of another stream.
+    // Only the current sample proves that the node is near; older ones may be from another stream.
     isNear |= RoundTrip.distance(nowNanos - sentNanos) == 0;
     if (isNear || answers >= FIRST_PINGS || roundTripNanos != 0) {
       roundTripNanos = isNear && !looksNear ? roundTripNanos : trip.nanos();
@@ -70,7 +83,7 @@ final class Pings {
     isOpen = false;
   }
 
-  /** The stream is a new one, so no answer will come. */
+  /** Forgets the outstanding ping, whose reply cannot arrive on the new stream. */
   void lost() {
     isNear = false;
     isOpen = false;

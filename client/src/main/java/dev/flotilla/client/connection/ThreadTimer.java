@@ -47,7 +47,7 @@ public final class ThreadTimer implements Timer, AutoCloseable {
     thread = Thread.ofPlatform().daemon().name(threadName).start(this::run);
   }
 
-  /** Whether the caller runs in one of the timer's tasks. */
+  /** Returns whether the caller runs in one of the timer's tasks. */
   public boolean isCurrentThread() {
     return Thread.currentThread() == thread;
   }

@@ -6,11 +6,13 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Names the cause of a failed TLS connection, which libraries hide below "io exception". */
+/**
+ * Describes the cause of a failed TLS connection, which libraries wrap in a generic "io exception".
+ */
 public final class TlsFailures {
   private TlsFailures() {}
 
-  /** Empty when the failure is not one of TLS. */
+  /** Returns a message for the user, or empty if the failure is not a TLS failure. */
   public static Optional<String> describe(@Nullable Throwable failure) {
     if (isPlainTextPeer(failure)) {
       return Optional.of("it does not speak TLS");
@@ -26,17 +28,17 @@ public final class TlsFailures {
     if (!tls) {
       return Optional.empty();
     }
-    // An alert comes from the other side. Any other failure is this side's own check.
+    // A TLS alert comes from the peer. Any other failure comes from local verification.
     return Optional.of(
         detail.toLowerCase(Locale.ROOT).contains("alert")
             ? "it refuses this client's certificate, or its lack of one (" + detail + ")"
             : "its certificate is not trusted here (" + detail + ")");
   }
 
-  /** Whether the other side answered a handshake with something else. */
+  /** Returns whether the peer responded to the handshake with something other than TLS. */
   public static boolean isPlainTextPeer(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      // The JDK has no class for this, only the message "... plaintext connection?".
+      // The JDK has no exception class for this case, only the message "... plaintext connection?".
       if (cause instanceof NotSslRecordException
           || (cause instanceof SSLException
               && String.valueOf(cause.getMessage()).contains("plaintext"))) {

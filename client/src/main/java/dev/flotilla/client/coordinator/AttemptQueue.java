@@ -20,18 +20,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the attempts of one router from meeting each other's locks, which would cost commits and
- * pauses. An attempt has a key to itself if it locks it. It shares the keys of its Commit with the
- * Commits of others. It gets all its keys at once, and never before an older transaction that waits
- * for one of them, so none starves and there is no deadlock.
+ * A local shared/exclusive lock table that keeps the transaction attempts of one router from
+ * conflicting in the cluster, which would cost extra commits and back-off. An attempt holds the
+ * keys that it locks in the prepare phase exclusively, and the keys of its Commit in shared mode.
+ * It acquires all its keys atomically, and never before an older transaction that waits for one of
+ * them, so there is no starvation or deadlock.
  *
- * <p>A client has a second queue, for the runs of {@code transact}.
+ * <p>A client has a second queue, for the attempts of {@code FlotillaClient.transact}.
  *
- * <p>Safety does not depend on the queue. Thread-safe; the monitor is never held during calls to
- * other objects.
+ * <p>Correctness does not depend on the queue. Thread-safe; the monitor is never held during calls
+ * to other objects.
  */
 public final class AttemptQueue {
-  /** An attempt that waits for a group in trouble loses its turn, so that the others go on. */
+  /**
+   * How long an attempt may hold its keys, so that one that waits for an unhealthy group does not
+   * block the others.
+   */
   static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final Comparator<Turn> OLDEST_FIRST = Comparator.comparingLong(turn -> turn.age);
@@ -39,7 +43,7 @@ public final class AttemptQueue {
   private final RouterEnvironment.Timer timer;
   private final LongSupplier distanceNanos;
 
-  // Guarded by this, like the fields of lines and turns.
+  // Guarded by this, as are the fields of the key queues and tickets.
   private final Map<ByteString, Line> lines = new HashMap<>();
   private final Queue<Turn> granted = new ArrayDeque<>();
   private boolean starting;
@@ -49,14 +53,16 @@ public final class AttemptQueue {
   }
 
   /**
-   * @param distanceNanos the round trip by which a turn grows
+   * Creates a queue.
+   *
+   * @param distanceNanos supplies the round-trip time to other sites, which extends the hold time
    */
   public AttemptQueue(RouterEnvironment.Timer timer, LongSupplier distanceNanos) {
     this.timer = timer;
     this.distanceNanos = distanceNanos;
   }
 
-  /** The turns that have or want one key. */
+  /** The holders and waiters of one key. */
   private static final class Line {
     final ByteString key;
     final NavigableSet<Turn> toLock = new TreeSet<>(OLDEST_FIRST);
@@ -76,7 +82,7 @@ public final class AttemptQueue {
       return mayShare(turn) && sharers == 0 && toShare.lower(turn) == null;
     }
 
-    /** Those that nothing but their other keys may hold up. */
+    /** Returns the waiters that this key does not block. Their other keys may still block them. */
     Collection<Turn> nextTurns() {
       if (locked) {
         return List.of();
@@ -93,7 +99,7 @@ public final class AttemptQueue {
     }
   }
 
-  /** One attempt's place in the queue. */
+  /** An attempt's request for its keys, either waiting or granted. */
   public final class Turn {
     private final long age;
     private final CompletableFuture<Boolean> begun = new CompletableFuture<>();
@@ -106,12 +112,15 @@ public final class AttemptQueue {
       this.age = age;
     }
 
-    /** Completes with false if the turn has not come in time. */
+    /**
+     * Returns a future that completes with true when the keys are granted, or with false on
+     * timeout.
+     */
     public CompletableFuture<Boolean> begun() {
       return begun;
     }
 
-    /** The attempt sends no more Commits. */
+    /** Releases the shared keys. Call when the attempt will send no more Commits. */
     void leaveSharedKeys() {
       synchronized (AttemptQueue.this) {
         release(this, false);
@@ -119,7 +128,10 @@ public final class AttemptQueue {
       startGranted();
     }
 
-    /** The attempt's locks are gone, or it can do no more about them. It may be repeated. */
+    /**
+     * Releases all keys. Call when the attempt's locks in the cluster are resolved or abandoned.
+     * Idempotent.
+     */
     public void end() {
       Cancellable armed;
       synchronized (AttemptQueue.this) {
@@ -139,8 +151,10 @@ public final class AttemptQueue {
   }
 
   /**
-   * @param age lower = older; no two waiting turns may have the same
-   * @param toLock none of them is in {@code toShare}
+   * Requests keys for an attempt.
+   *
+   * @param age lower for older transactions; must be unique among the waiting tickets
+   * @param toLock the keys to hold exclusively, disjoint from {@code toShare}
    */
   public Turn enter(
       long age, List<ByteString> toLock, List<ByteString> toShare, long patienceNanos) {
@@ -226,7 +240,10 @@ public final class AttemptQueue {
     }
   }
 
-  /** In a loop, because attempts that fail at once would otherwise nest as deep as the queue. */
+  /**
+   * Starts the granted tickets iteratively. With recursion, attempts that fail immediately would
+   * make the stack as deep as the queue.
+   */
   private void startGranted() {
     synchronized (this) {
       if (starting || granted.isEmpty()) {
@@ -253,7 +270,7 @@ public final class AttemptQueue {
     turn.begun.complete(true);
   }
 
-  /** The number of keys that some attempt has or wants. */
+  /** Returns the number of keys that some attempt holds or waits for. */
   synchronized int keys() {
     return lines.size();
   }

@@ -5,12 +5,17 @@ import dev.flotilla.proto.operation.TxnLimits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The clock from which a router's transactions take their ballots. It counts microseconds, and
- * jumps ahead to every ballot that it sees in a lock or a fence. So routers that compete for keys
- * agree on who is older, without a time of day. Safety does not depend on it. Thread-safe.
+ * A Lamport-style clock that issues ballots, the timestamps that order a router's transactions for
+ * wait-die deadlock prevention. The clock counts microseconds, and jumps ahead to every ballot seen
+ * in a lock or a fence (the ballot up to which a slot rejects commits). Routers that compete for
+ * keys thus agree on which transaction is older, without using the time of day. Correctness does
+ * not depend on the clock. Thread-safe.
  */
 final class Ballots {
-  /** No clock gets here by itself. Following such a ballot would use up the fences of all slots. */
+  /**
+   * The highest ballot that the clock adopts. Elapsed time alone never reaches this value, and
+   * adopting higher ballots could push the fences of all slots to their maximum.
+   */
   private static final long MAX_FOLLOWED = TxnLimits.MAX_BALLOT / 2;
 
   private final RouterEnvironment.Ticker ticker;
@@ -24,7 +29,7 @@ final class Ballots {
     this.atNanos = ticker.nanoTime();
   }
 
-  /** Higher than all that it has given or followed. */
+  /** Returns a ballot higher than all that were issued or adopted. */
   synchronized long next() {
     advance();
     return ++ballot;

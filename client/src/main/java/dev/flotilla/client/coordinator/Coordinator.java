@@ -15,32 +15,51 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Admits the transactions of one router, and holds what their {@link TxnCall}s share. A transaction
- * counts against the limits until its locks are ended, which is after its answer. Thread-safe.
+ * The two-phase commit coordinator of one router. Applies admission control and holds the state
+ * that the {@link TxnCall}s share. A transaction counts against the limits until its locks are
+ * resolved, which happens after its caller has the response. Thread-safe.
  */
 public final class Coordinator implements TxnService {
-  /** For a Resolve or a Forget. By then the resolver has taken over. */
+  /**
+   * The timeout for resolving locks or deleting commit decisions. By then the lock resolver (the
+   * task on the nodes that finishes abandoned transactions) has taken over.
+   */
   static final long CLEAN_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Three steps take at most so many, each to a leader and from there to a majority. */
+  /**
+   * The maximum number of round trips of an attempt: Prepare, Commit and Resolve each go to a
+   * leader and from there to a majority.
+   */
   static final int ATTEMPT_ROUND_TRIPS = 6;
 
   static final String CLOSED = "the client or balancer is closing";
 
-  /** Above the limits of one group, so that a group without a leader cannot use them up. */
+  /**
+   * The limits on open transactions exceed one group's limits on requests in flight, so that a
+   * group without a leader cannot exhaust them.
+   */
   private static final long MAX_OPEN_BYTES = 2 * StepRouter.MAX_IN_FLIGHT_BYTES;
 
   private static final int OPEN_PER_IN_FLIGHT = 4;
 
-  /** Roughly what an operation takes beside its key and value, here and in the queue. */
+  /**
+   * The approximate memory overhead of an operation beyond its key and value, including its queue
+   * entry.
+   */
   private static final int BYTES_PER_OP = 512;
 
   final StepRouter router;
   final RandomGenerator random;
+
+  /** Issues the timestamps that decide which of two conflicting transactions is older. */
   final Ballots ballots;
+
   final AttemptQueue queue;
   final RoutedLockSteps steps;
+
+  /** The commit decisions that are no longer needed and await deletion. */
   final ForgetQueue decisions;
+
   private final long maxOpen;
   private final CompletableFuture<Boolean> idle = new CompletableFuture<>();
 
@@ -83,11 +102,14 @@ public final class Coordinator implements TxnService {
       return CompletableFuture.completedFuture(failed);
     }
     var unused = call.ended().thenRun(() -> leave(bytes));
-    // A copy, because a caller may complete its future, and the call must still end.
+    // Returns a copy, because a caller may complete its future, and the call must still finish.
     return call.start().copy();
   }
 
-  /** What the groups answer does not matter, because claims soon end by themselves. */
+  /**
+   * Releases the reservations (advisory holds on contended keys, "claims" on the wire) of a batch
+   * of commands. The responses are ignored, because reservations soon expire anyway.
+   */
   private CompletableFuture<KvAnswer> endClaims(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.claiming(Snapshot.newBuilder().setEndsClaims(true));
     long deadlineNanos = router.now() + timeoutNanos;

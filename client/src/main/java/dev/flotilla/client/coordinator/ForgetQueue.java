@@ -8,14 +8,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Collects the decisions whose locks are all resolved, so that one command per group deletes many.
- * Those that it has no room for, or cannot deliver, are left to the resolver. Thread-safe.
+ * Garbage-collects the stored decisions of two-phase commits whose locks are all resolved, in
+ * batches, so that one {@code Forget} command per group deletes many. Decisions that exceed the
+ * capacity or cannot be deleted are left to the lock resolver (the task on the nodes that finishes
+ * abandoned transactions). Thread-safe.
  */
 final class ForgetQueue {
-  /** Well below the time after which the resolver takes over. */
+  /** The batching delay, well below the time after which the lock resolver takes over. */
   static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Of those that wait and those on their way. */
+  /** The limit on queued and in-flight decisions together. */
   static final int MAX_DECISIONS = 65_536;
 
   private final RoutedLockSteps steps;
@@ -49,7 +51,9 @@ final class ForgetQueue {
     }
   }
 
-  /** Sends those that wait. Completes normally, when they are deleted or given up. */
+  /**
+   * Sends the queued deletions. The future completes normally once they succeed or are abandoned.
+   */
   CompletableFuture<Void> flush() {
     List<Attempt> batch;
     synchronized (this) {

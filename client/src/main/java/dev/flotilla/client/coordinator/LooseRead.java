@@ -18,13 +18,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads each group of some keys once, at an instant of its own. A group that has refused is asked
- * again alone, so a busy key does not make the others be read twice.
+ * A multi-key read that is atomic within each group but not across groups ("loose" on the wire).
+ * Only a group that rejects its share of the keys is retried, so a contended key does not cause the
+ * other groups to be read twice. The read may reserve its keys (an advisory hold, "claim" on the
+ * wire).
  *
- * <p>Each round begins when all answers to the one before are there, so its fields need no lock.
+ * <p>Each round begins after all responses of the previous round, so the fields need no lock.
  */
 final class LooseRead {
-  /** A part that has not been read, and the limit of its values. */
+  /** The operations that one group has yet to read, and the limit on the size of their values. */
   private record Unread(TxnPart part, int valueBytes) {}
 
   private final StepRouter router;
@@ -35,7 +37,10 @@ final class LooseRead {
   private final long startNanos;
 
   /**
-   * @param mayLock whether it gives up on keys that stay locked, so that they are read with locks
+   * Creates a read.
+   *
+   * @param mayLock whether to give up on keys that stay locked, so that the caller falls back to a
+   *     locking read
    */
   LooseRead(StepRouter router, TxnPlan plan, TxnDeadline deadline, boolean mayLock) {
     this.router = router;
@@ -46,7 +51,10 @@ final class LooseRead {
     this.startNanos = router.now();
   }
 
-  /** Empty when the keys must be read with locks. Fails if an answer does not fit its step. */
+  /**
+   * Runs the read. The future is empty if the keys must be read with locks, and fails if a response
+   * does not match its request.
+   */
   CompletableFuture<Optional<KvAnswer>> run() {
     List<Unread> all = new ArrayList<>();
     for (TxnPart part : plan.parts(router.slots())) {
@@ -114,6 +122,10 @@ final class LooseRead {
     return mayLock && router.now() - startNanos >= SnapshotCall.MAX_LOCK_WAIT_NANOS;
   }
 
+  /**
+   * Returns whether the size limit made the group omit a value or some of a key's parts
+   * (sub-records).
+   */
   private static boolean isCutShort(TxnPart part, CommandResult answer) {
     for (int i = 0; i < answer.getResultsCount(); i++) {
       CommandResult result = answer.getResults(i);
@@ -130,7 +142,9 @@ final class LooseRead {
     return deadline.pause().thenCompose(hasTime -> hasTime ? round(byOwner(again)) : end(blocked));
   }
 
-  /** Slots may have moved since the parts were made. */
+  /**
+   * Splits the reads by their current groups, because slots may have moved since the last split.
+   */
   private List<Unread> byOwner(List<Unread> unread) {
     List<Unread> divided = new ArrayList<>();
     for (Unread one : unread) {

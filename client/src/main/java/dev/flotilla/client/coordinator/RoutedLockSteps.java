@@ -22,15 +22,19 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * Sends the steps that end an attempt to the present owners of their slots. What a group refuses is
- * divided anew, by the newest layout. Thread-safe. Futures always complete normally, by the timeout
- * or shortly after, and tell whether every owner has confirmed.
+ * Sends the clean-up commands of a two-phase commit to the current owners of their slots. Items
+ * that a group rejects are regrouped by the newest slot table and retried. Thread-safe. Futures
+ * always complete normally, by the timeout or shortly after, with whether every owner has
+ * confirmed.
  */
 record RoutedLockSteps(StepRouter router) {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Applies the locks that have these numbers, and drops the attempt's others in these slots. */
+  /**
+   * Applies the writes of the listed locks, and rolls back the attempt's other locks in the same
+   * slots.
+   */
   CompletableFuture<Boolean> resolve(Attempt attempt, List<SlotLock> locks, long timeoutNanos) {
     Function<List<SlotLock>, Command.Builder> resolve =
         some ->
@@ -39,14 +43,19 @@ record RoutedLockSteps(StepRouter router) {
     return new Delivery<>(SlotLock::getSlot, resolve, timeoutNanos).send(locks);
   }
 
-  /** Deletes decisions. All their locks must have been resolved. */
+  /**
+   * Deletes the commit decisions stored in the attempts' primary slots ("anchor" on the wire). All
+   * locks of the attempts must have been resolved.
+   */
   CompletableFuture<Boolean> forget(List<Attempt> attempts, long timeoutNanos) {
     Function<List<Attempt>, Command.Builder> forget =
         some -> Command.newBuilder().setForget(Forget.newBuilder().addAllAttempts(some));
     return new Delivery<>(Attempt::getAnchorSlot, forget, timeoutNanos).send(attempts);
   }
 
-  /** Brings items to the owners of their slots. A future tells whether all have confirmed. */
+  /**
+   * Sends items to the owners of their slots. The futures report whether all owners have confirmed.
+   */
   private final class Delivery<T> {
     private final ToIntFunction<T> slotOf;
     private final Function<List<T>, Command.Builder> command;

@@ -21,19 +21,26 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Reads keys at one instant without writing to any log. It reads all their groups, and then asks
- * each for the keys' stamps again. If these are equal and no key had a lock with a write, all
- * values held between the two rounds. One group needs one round.
+ * Reads a consistent snapshot across groups by double collect, without writing to any log. The
+ * first round reads all groups, and the second rereads the keys' version stamps. If the stamps are
+ * equal and no key had a write lock, all values were current between the two rounds. A single group
+ * needs only one round.
  *
- * <p>Each round begins when all answers to the one before are there, so its fields need no lock.
+ * <p>Each round begins after all responses of the previous round, so the fields need no lock.
  */
 final class SnapshotCall {
   private static final int MAX_FAILURES = 2;
 
-  /** A part has about 2 KiB, so more of them seldom fit a small answer. */
+  /**
+   * The number of sub-records (such as a collection's pages, "parts" on the wire) that usually fit
+   * in a small response, at about 2 KiB each.
+   */
   private static final int MAX_SMALL_PARTS = 8;
 
-  /** A lock usually ends sooner. A busy key may never be free when a read arrives. */
+  /**
+   * How long to retry locked keys before falling back to a locking read. Most locks end sooner, but
+   * a contended key may never be free when a read arrives.
+   */
   static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final StepRouter router;
@@ -53,8 +60,8 @@ final class SnapshotCall {
   }
 
   /**
-   * The limit of values to try first. Most answers are small, and nodes serve few requests for
-   * large ones at a time.
+   * Returns the limit on value bytes to try first. Most responses are small, and nodes serve few
+   * requests for large ones at a time.
    */
   static int firstLimit(List<Command> reads, int limit) {
     long parts = 0;
@@ -64,7 +71,10 @@ final class SnapshotCall {
     return parts > MAX_SMALL_PARTS ? limit : Math.min(limit, KvRequest.INLINE_BYTES);
   }
 
-  /** Empty when the keys must be read with locks. Fails if an answer does not fit its step. */
+  /**
+   * Runs the read. The future is empty if the keys must be read with locks, and fails if a response
+   * does not match its request.
+   */
   CompletableFuture<Optional<KvAnswer>> run() {
     List<TxnPart> parts = plan.parts(router.slots());
     return round(
@@ -76,7 +86,9 @@ final class SnapshotCall {
                 : round(parts, true, second -> compare(parts, first, second)));
   }
 
-  /** Asks all groups, and goes on with {@code next} if all have read their parts. */
+  /**
+   * Queries each group for its share of the keys, and continues with {@code next} if all succeed.
+   */
   private CompletableFuture<Optional<KvAnswer>> round(
       List<TxnPart> parts,
       boolean stampsOnly,
@@ -132,7 +144,7 @@ final class SnapshotCall {
       valueBytes = plan.valueLimit();
       return run();
     }
-    // The whole snapshot fails at the instant at which this group was read.
+    // The whole snapshot fails, and the failure is linearized at this group's read.
     return end(new TxnResults(plan).ofFailure(answer));
   }
 

@@ -27,26 +27,33 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of a transaction: Prepare in all groups but the anchor's, Commit there, and then
- * Resolve. It keeps three rules.
+ * A single attempt at a two-phase commit: Prepare locks the keys in all groups but the primary
+ * key's, Commit stores the decision in the primary's group, and Resolve applies or drops the locks.
+ * A part is one group's share of the operations. The primary's retry session (a client session for
+ * deduplication) stores the transaction's result. Three rules apply:
  *
  * <ol>
- *   <li>A failure in Prepare goes through Commit too. An earlier try with the same number may have
- *       caused it, and then the session has the true answer.
- *   <li>The session's answer may be another attempt's. Only its own decision applies its locks.
- *   <li>It drops its locks when it gives up, unless a copy of its Commit may still take effect.
- *       Then only the resolver can end them.
+ *   <li>A failure in Prepare goes through Commit too. An earlier attempt with the same sequence
+ *       number may have caused the failure, and then the session has the true result.
+ *   <li>The session's result may be another attempt's. Only this attempt's own decision applies
+ *       this attempt's locks.
+ *   <li>An attempt that gives up drops its locks, unless a copy of its Commit may still take
+ *       effect. Then only the lock resolver (the task on the nodes that finishes abandoned
+ *       transactions) can end them.
  * </ol>
  *
- * <p>Each step begins when all answers to the one before are there, so its fields need no lock.
+ * <p>Each step begins after all responses of the previous step, so the fields need no lock.
  */
 final class TxnAttempt {
-  /** How long it keeps its locks while it waits for another key. */
+  /** How long an attempt keeps its locks while waiting for another key. */
   static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * @param answer for the caller; if {@code repeatable}, only when no other attempt follows
-   * @param fence the next ballot must be higher
+   * The result of an attempt.
+   *
+   * @param answer the response for the caller; if {@code repeatable}, used only when no other
+   *     attempt follows
+   * @param fence the value that the next attempt's ballot (its wait-die timestamp) must exceed
    */
   record Ending(KvAnswer answer, boolean repeatable, long fence) {}
 
@@ -62,10 +69,10 @@ final class TxnAttempt {
   private final long startNanos;
   private final TxnResults results;
 
-  /** The locks that its Prepares have reported. */
+  /** The locks reported by successful Prepares. */
   private final List<SlotLock> locks = new ArrayList<>();
 
-  /** The parts that it has locked, or may have. */
+  /** The parts whose keys this attempt has locked or may have locked. */
   private final Set<TxnPart> maybeLocked = new LinkedHashSet<>();
 
   private @Nullable CommandResult failure;
@@ -73,12 +80,17 @@ final class TxnAttempt {
   /** Whether a Commit may have taken effect, or still may, without its answer being known. */
   private boolean inDoubt;
 
-  /** The locks of its decision, once the anchor has given the transaction's answer. */
+  /**
+   * The locks listed in this attempt's commit decision, once the primary has returned the result.
+   */
   private List<SlotLock> decision = List.of();
 
   /**
-   * @param parts the anchor's first
-   * @param claim with which its steps give way to older batches
+   * Creates an attempt.
+   *
+   * @param parts the operations by group, with the primary's group first
+   * @param claim the reservation ("claim" on the wire) with which the steps yield to older batches
+   *     of commands that have reserved the same keys, or null to ignore reservations
    */
   TxnAttempt(
       Coordinator coordinator,
@@ -101,7 +113,10 @@ final class TxnAttempt {
     this.results = new TxnResults(plan);
   }
 
-  /** Call {@link #release} afterwards. Fails if an answer does not fit its step. */
+  /**
+   * Runs Prepare and Commit; call {@link #release} afterwards. The future fails if a response does
+   * not match its request.
+   */
   CompletableFuture<Ending> run() {
     router.events().attemptBegun();
     return others.isEmpty() ? commit() : prepare(others);
@@ -170,7 +185,7 @@ final class TxnAttempt {
     }
     noteFailure(results.excess());
     if (failure != null) {
-      return commit(); // rule 1
+      return commit(); // see rule 1 in the class comment
     }
     if (fault != null) {
       return end(fault);
@@ -208,7 +223,8 @@ final class TxnAttempt {
           if (answer instanceof StepAnswer step) {
             return onCommitted(step);
           }
-          // With the same number, another copy only asks what became of the earlier ones.
+          // A resent Commit has the same sequence number, so it only queries the outcome of the
+          // earlier copies.
           return inDoubt && deadline.renewForDoubt()
               ? waitOrGiveUp(true, (Failed) answer, this::commit)
               : end((Failed) answer);
@@ -222,7 +238,8 @@ final class TxnAttempt {
     }
     commit.setPart(plan.message(local, router.level())).addAllLocks(locks);
     if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {
-      commit.getPartBuilder().setDeletes(Deletes.DELETES_HERE); // only these can still find a key
+      // only this group's deletes can still find a key
+      commit.getPartBuilder().setDeletes(Deletes.DELETES_HERE);
     }
     if (claim != null && !inDoubt) {
       commit.setClaim(claim);
@@ -230,7 +247,7 @@ final class TxnAttempt {
     return plan.keepsResults() ? commit.addAllPrepared(results.soFar()) : commit;
   }
 
-  /** Whether some copy of the Commit is not known to have been refused. */
+  /** Returns whether some copy of the Commit is not known to have been rejected. */
   private static boolean leavesDoubt(GroupAnswer answer) {
     if (!(answer instanceof StepAnswer step)) {
       return answer.outcome().isUnknown();
@@ -251,7 +268,7 @@ final class TxnAttempt {
       return waitOrGiveUp(mayWait(local, answer), meet(answer, obstacle), this::commit);
     }
     if (answer.isClaimed()) {
-      // Only the session can tell what became of an earlier copy. It is asked without the claim.
+      // Only the session knows the outcome of an earlier copy, so resend without the reservation.
       return inDoubt ? commit() : end(new KvAnswer.Claimed(answer.group(), answer.term()));
     }
     if (result.getStatus() == Status.STATUS_FENCED) {
@@ -264,12 +281,12 @@ final class TxnAttempt {
     if (!(ofCommit instanceof Failed)) {
       // The session has the answer now, so no copy of any Commit can change it.
       inDoubt = false;
-      decision = result.getLocksList(); // rule 2
+      decision = result.getLocksList(); // see rule 2 in the class comment
     }
     return end(ofCommit);
   }
 
-  // ---- meeting a lock or a move ----
+  // ---- lock conflicts and slot migrations ----
 
   private Failed meet(StepAnswer refused, RetryReason obstacle) {
     coordinator.ballots.follow(refused.result().getLocked().getAttempt().getBallot());
@@ -277,13 +294,16 @@ final class TxnAttempt {
     return plan.blocked(refused, obstacle);
   }
 
-  /** Whether it keeps its locks and asks again. Only the older of two does, so none deadlocks. */
+  /**
+   * Returns whether to keep the locks and retry the step. Only the older of two conflicting
+   * transactions waits (wait-die), which prevents deadlock.
+   */
   private boolean mayWait(TxnPart part, StepAnswer refused) {
     if (part.isSplit(router.slots())) {
       return false;
     }
     if (inDoubt) {
-      return true; // it could not drop them, and the next attempt would meet them
+      return true; // the locks cannot be dropped, and would block the next attempt
     }
     CommandResult result = refused.result();
     boolean isOlder = id.getBallot() < result.getLocked().getAttempt().getBallot();
@@ -305,10 +325,13 @@ final class TxnAttempt {
 
   // ---- Resolve ----
 
-  /** Ends its locks. Completes normally, when they are gone or left to the resolver. */
+  /**
+   * Applies or drops the locks. The future completes normally once they are gone or left to the
+   * lock resolver.
+   */
   CompletableFuture<?> release() {
     if (inDoubt) {
-      return CompletableFuture.completedFuture(false); // rule 3
+      return CompletableFuture.completedFuture(false); // see rule 3 in the class comment
     }
     if (decision.isEmpty()) {
       return coordinator.steps.resolve(id, drops(), Coordinator.CLEAN_UP_NANOS);

@@ -22,16 +22,18 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction: makes {@link TxnAttempt}s until one has an answer or the time is over. One
- * without writes first tries a {@link SnapshotCall} or a {@link LooseRead}. It may stop at any
- * point, because the resolver ends what it leaves.
+ * Runs one transaction, by making two-phase commit attempts ({@link TxnAttempt}) until one has a
+ * final result or the deadline passes. A read-only transaction first tries a lock-free {@link
+ * SnapshotCall} or {@link LooseRead}. The call may stop at any point, because the nodes resolve
+ * abandoned locks. A part is one group's share of the operations, and "anchor" is the wire name of
+ * the primary.
  *
- * <p>An attempt begins when the one before has ended, so its fields need no lock.
+ * <p>Each attempt begins after the previous one has ended, so the fields need no lock.
  */
 final class TxnCall {
   /**
-   * An attempt that has given its locks up leaves the keys free until the one that waits for them
-   * has asked again. Between sites, that takes far longer than the usual pause.
+   * The round trips to wait after dropping locks, so that a transaction that waits for those keys
+   * can retry first. Between sites, that takes far longer than the usual back-off.
    */
   private static final int YIELD_ROUND_TRIPS = 3;
 
@@ -43,12 +45,17 @@ final class TxnCall {
   private final TxnDeadline deadline;
   private final long startNanos;
 
-  /** Its place among the transactions of this router, which it keeps through all attempts. */
+  /** The transaction's priority in this router's queue, which is kept across attempts. */
   private final long age;
 
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
   private CompletableFuture<?> released = CompletableFuture.completedFuture(true);
   private TxnPath path = TxnPath.SNAPSHOT;
+
+  /**
+   * The wait-die timestamp of the next attempt. It must exceed any fence, the ballot up to which a
+   * slot rejects commits.
+   */
   private long ballot;
 
   /** Whether the Commit of some attempt may have taken effect, or still may. */
@@ -67,7 +74,10 @@ final class TxnCall {
     this.ballot = age;
   }
 
-  /** The future completes by the deadline or shortly after, never exceptionally. */
+  /**
+   * Starts the transaction. The future completes by the deadline or shortly after, never
+   * exceptionally.
+   */
   CompletableFuture<KvAnswer> start() {
     if (plan.writes()) {
       queue();
@@ -87,7 +97,10 @@ final class TxnCall {
             .thenAccept(read -> read.ifPresentOrElse(this::finish, this::queue));
   }
 
-  /** Completes when the caller is answered and nothing more is done about any attempt's locks. */
+  /**
+   * Returns a future that completes when the caller has its response and all lock clean-up has
+   * ended.
+   */
   CompletableFuture<?> ended() {
     return answer.thenCompose(unused -> released);
   }
@@ -138,10 +151,12 @@ final class TxnCall {
     Attempt id =
         Attempt.newBuilder()
             .setBallot(ballot)
-            .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong()) // only locks need it
+            // needed only for locks
+            .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong())
             .setAnchorSlot(plan.anchorSlot())
             .build();
-    // A claim refuses a step before the session is asked, which may have the answer already.
+    // A conflicting key reservation ("claim" on the wire) rejects a step before deduplication,
+    // which may already have the result. A possible retry therefore carries no reservation.
     Claim claim = inDoubt || numberedByCaller ? null : plan.claimOfWrites();
     TxnAttempt attempt = new TxnAttempt(coordinator, plan, identity, deadline, id, parts, claim);
     var unused =
@@ -150,7 +165,8 @@ final class TxnCall {
             .exceptionally(bug -> new Ending(internal(bug), false, 0))
             .thenAccept(ending -> {
               inDoubt |= attempt.isInDoubt();
-              // Sent before the caller is answered, whose next request may want the same keys.
+              // The locks are released before responding, because the caller's next request may use
+              // the same keys.
               released = CompletableFuture.allOf(released, attempt.release().thenRun(endTurn));
               if (turn != null) {
                 turn.leaveSharedKeys();
@@ -165,7 +181,10 @@ final class TxnCall {
             });
   }
 
-  /** A read with locks gives all values or none. */
+  /**
+   * Returns whether the values exceeded the size limit. A locking read cannot return partial
+   * results.
+   */
   private static boolean isTooLarge(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof Failed cause
@@ -204,7 +223,7 @@ final class TxnCall {
     }
   }
 
-  /** The outcome of a failure is that of one step. This gives that of the whole transaction. */
+  /** Converts the failure of one step to a failure with the outcome of the whole transaction. */
   private Failed withOutcome(Failed last) {
     int group = last.group();
     if (inDoubt) {
@@ -224,7 +243,7 @@ final class TxnCall {
           ? Failed.notApplied(group, last.term(), FailureCode.OVERLOADED, message)
           : last;
     }
-    // Whatever became of another step, it has changed no key.
+    // No Commit is in doubt, and no other step changes a key, whatever its outcome.
     return last.outcome().isUnknown()
         ? Failed.notApplied(group, last.term(), last.code(), "the group gave no answer to a step")
         : last;

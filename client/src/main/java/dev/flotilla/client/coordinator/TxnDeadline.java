@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The time that a transaction has, and its pauses. One thread at a time may use it. */
+/**
+ * The deadline of a transaction and the back-off between its retries. Only one thread at a time may
+ * use an instance.
+ */
 final class TxnDeadline {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -26,12 +29,12 @@ final class TxnDeadline {
 
   private final long startNanos;
 
-  /** What the last step has met, and where; null = nothing was in its way. */
+  /** Why {@link #obstacleGroup} last rejected a step, or null if no step has been rejected. */
   private @Nullable RetryReason obstacle;
 
   private int obstacleGroup;
 
-  /** Whether a Commit has been left without an answer. */
+  /** Whether a Commit was sent whose outcome is unknown. */
   private volatile boolean inDoubt;
 
   TxnDeadline(Coordinator coordinator, long timeoutNanos, Persistence persistence) {
@@ -43,7 +46,7 @@ final class TxnDeadline {
     this.deadlineNanos = startNanos + timeoutNanos;
   }
 
-  /** A group has refused a step for now. */
+  /** Records that a group has rejected a step for a transient reason. */
   void meet(int group, RetryReason reason) {
     router.events().retried(group, reason);
     obstacle = reason;
@@ -51,7 +54,7 @@ final class TxnDeadline {
     noteWait(reason.awaited());
   }
 
-  /** Tells the caller that the time until now was spent on this. */
+  /** Reports to the caller's retry policy that the time until now was spent in the given phase. */
   void noteWait(TimePart part) {
     persistence.waited(part, obstacleGroup, startNanos, router.now());
   }
@@ -64,7 +67,10 @@ final class TxnDeadline {
     return hasTime && mayRepeat();
   }
 
-  /** A Commit is in doubt. Begins the time anew, and returns true, if the caller waits to know. */
+  /**
+   * Marks the Commit as in doubt. If the caller wants to wait for the outcome, restarts the timeout
+   * and returns true.
+   */
   boolean renewForDoubt() {
     inDoubt = true;
     if (coordinator.isClosed() || !persistence.awaitsOutcome()) {
@@ -74,7 +80,10 @@ final class TxnDeadline {
     return true;
   }
 
-  /** Whether the caller wants another try. Once in doubt, only the deadline ends the tries. */
+  /**
+   * Returns whether the caller wants a retry. Once a Commit is in doubt, only the deadline ends the
+   * retries.
+   */
   boolean mayRepeat() {
     return inDoubt || persistence.mayRepeat(false);
   }
@@ -90,22 +99,25 @@ final class TxnDeadline {
             group, 0, KvAnswer.FailureCode.TIMEOUT, "no time was left for the next step"));
   }
 
-  /** How long it may still wait for a key. */
+  /** Returns how much longer the transaction may wait for a key. */
   long patienceNanos() {
-    // A try just before the deadline would only turn a certain outcome into an unknown one.
+    // An attempt just before the deadline would time out, turning a definite failure into an
+    // unknown outcome.
     long reserveNanos = Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS) + 2 * router.distanceNanos();
     return Math.max(0, deadlineNanos - reserveNanos - router.now());
   }
 
   /**
-   * Pauses before another try, and tells whether there may be one. The pause grows with those so
-   * far. It varies, so that two transactions that are in each other's way do not meet again.
+   * Backs off, and completes with whether a retry is allowed. The delay grows with the total
+   * back-off so far, and has jitter so that two conflicting transactions do not collide again.
    */
   CompletableFuture<Boolean> pause() {
     return pause(0);
   }
 
-  /** The same, for so many round trips longer where the nodes are distant. */
+  /**
+   * Like {@link #pause()}, but adds the given number of round trips if nodes are at other sites.
+   */
   CompletableFuture<Boolean> pause(int roundTrips) {
     if (coordinator.isClosed()) {
       return CompletableFuture.completedFuture(false);

@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A 32-bit hash of a whole transaction, by which its session tells a retry from another request
- * with the same number. All routers must compute the same hash, so this is a fixed format: the
- * CRC-32C of each operation's kind and encoded fields, in the order of their numbers. An empty
- * field counts as absent, because callers differ in whether they send an empty condition.
+ * A 32-bit hash of a whole transaction, by which the server's deduplication distinguishes a retry
+ * from a different request with the same sequence number. All routers must compute the same hash,
+ * so this is a fixed format: the CRC-32C of each operation's kind and encoded fields, in
+ * field-number order. An empty field counts as absent, because callers differ in whether they send
+ * an empty condition.
  */
 final class TxnFingerprint {
   private TxnFingerprint() {}
@@ -31,7 +32,7 @@ final class TxnFingerprint {
 
   private static void add(Command op, CRC32C hash) throws IOException {
     int kind = op.getOpCase().getNumber();
-    // The zero, which no field begins with, separates two operations.
+    // A zero byte separates two operations, because no protobuf field begins with zero.
     hash.update(ByteBuffer.allocate(1 + Integer.BYTES).put((byte) 0).putInt(kind).flip());
     byte[] bytes = op.toByteArray();
     CodedInputStream in = CodedInputStream.newInstance(bytes);

@@ -7,9 +7,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one number and fingerprint that all Commits of a transaction carry. A number of the router's
- * own is taken at the first Commit, because a session keeps the answers above its lowest open
- * number. One thread at a time may use it.
+ * The sequence number and fingerprint (a hash of the operations) that all Commits of a transaction
+ * carry, so that a retry session (a client session for deduplication) recognises retries. The
+ * router allocates a number only at the first Commit, because a session retains all results above
+ * its lowest outstanding number. Only one thread at a time may use an instance.
  */
 final class TxnIdentity {
   private final StepRouter router;
@@ -17,11 +18,13 @@ final class TxnIdentity {
   private final int fingerprint;
   private @Nullable CallerIdentity identity;
 
-  /** The session that gave the number; null = the caller did, or there is none yet. */
+  /** The session that issued the number, or null if the caller supplied it or there is none yet. */
   private @Nullable ClientSession session;
 
   /**
-   * @param ofCaller null = the router numbers the transaction
+   * Creates the identity of a transaction.
+   *
+   * @param ofCaller the caller's identity, or null to let the router allocate the sequence number
    */
   TxnIdentity(StepRouter router, TxnPlan plan, @Nullable CallerIdentity ofCaller) {
     this.router = router;
@@ -31,7 +34,7 @@ final class TxnIdentity {
   }
 
   /**
-   * Numbers a Commit, unless nothing of it is stored.
+   * Adds the identity to a Commit, unless the transaction is read-only.
    *
    * @return false when the router's session has no free number
    */
@@ -50,12 +53,14 @@ final class TxnIdentity {
     return true;
   }
 
-  /** Whether this router knows of all Commits with this number. */
+  /**
+   * Returns whether this router allocated the number, and so knows of all Commits that carry it.
+   */
   boolean isOwn() {
     return session != null;
   }
 
-  /** No further Commit will be sent. */
+  /** Releases the sequence number. Call when no further Commit will be sent. */
   void end() {
     if (session != null && identity != null) {
       session.end(identity.seq());

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The operations of a transaction whose keys one group owned when it was divided. */
+/**
+ * A participant's share of a transaction: the operations whose keys belonged to one group when the
+ * transaction was split.
+ */
 final class TxnPart {
   private final List<Command> ops = new ArrayList<>();
   private final List<Integer> positions = new ArrayList<>();
@@ -22,8 +25,10 @@ final class TxnPart {
   private TxnPart() {}
 
   /**
-   * @param slots of each operation's key
-   * @return first the part of the first operation
+   * Splits operations by group.
+   *
+   * @param slots the slot of each operation's key
+   * @return the parts, beginning with the one that contains the first operation
    */
   static List<TxnPart> divide(List<Command> ops, int[] slots, SlotTable table) {
     Map<Integer, TxnPart> parts = new LinkedHashMap<>();
@@ -33,7 +38,7 @@ final class TxnPart {
     return List.copyOf(parts.values());
   }
 
-  /** Its operations by their owners in a newer table. */
+  /** Splits this part's operations by their groups in a newer slot table. */
   List<TxnPart> divide(SlotTable table) {
     Map<Integer, TxnPart> parts = new LinkedHashMap<>();
     List<ByteString> keys = keys();
@@ -55,7 +60,7 @@ final class TxnPart {
     return ops;
   }
 
-  /** Of its operations in the whole transaction, ascending. */
+  /** Returns the indexes of this part's operations in the whole transaction, in ascending order. */
   List<Integer> positions() {
     return positions;
   }
@@ -64,7 +69,7 @@ final class TxnPart {
     return slots;
   }
 
-  /** The slot that its steps follow. */
+  /** Returns the slot by which this part's requests are routed. */
   int firstSlot() {
     return slots.iterator().next();
   }
@@ -73,7 +78,7 @@ final class TxnPart {
     return ops.stream().map(op -> CommandOperation.of(op).key(op)).toList();
   }
 
-  /** Whether no single group can take it any more. */
+  /** Returns whether this part's slots belong to more than one group in the given table. */
   boolean isSplit(SlotTable table) {
     int group = table.groupOf(firstSlot());
     return slots.stream().anyMatch(slot -> table.groupOf(slot) != group);

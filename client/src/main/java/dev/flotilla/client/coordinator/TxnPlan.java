@@ -22,7 +22,12 @@ import dev.flotilla.slot.Slots;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What all attempts of a transaction have in common, whatever the layout. */
+/**
+ * The properties that all two-phase commit attempts of a transaction share, regardless of which
+ * groups own its slots. A part is one group's share of the operations. A reservation ("claim" on
+ * the wire) is an advisory hold on keys that makes younger batches of commands yield to an older
+ * one.
+ */
 final class TxnPlan {
   private final List<Command> ops;
   private final int[] slots;
@@ -33,7 +38,9 @@ final class TxnPlan {
   private final @Nullable Claim claim;
 
   /**
-   * @param txn valid, and not empty
+   * Creates a plan.
+   *
+   * @param txn a valid transaction with at least one operation
    */
   TxnPlan(KvRequest.Txn txn) {
     ops = txn.ops();
@@ -56,12 +63,15 @@ final class TxnPlan {
     return CommandOperation.of(ops.get(op)).key(ops.get(op));
   }
 
-  /** It must not depend on the layout, because its session answers a retry at any router. */
+  /**
+   * Returns the slot of the primary key. The choice must not depend on the slot table, because this
+   * slot deduplicates a retry from any router.
+   */
   int anchorSlot() {
     return slots[0];
   }
 
-  /** The first part is the anchor's. */
+  /** Splits the operations by group, with the primary's group first. */
   List<TxnPart> parts(SlotTable table) {
     return TxnPart.divide(ops, slots, table);
   }
@@ -70,6 +80,7 @@ final class TxnPlan {
     return ops;
   }
 
+  /** Returns how much of the result the primary's group stores for deduplicating retries. */
   Keep keep() {
     return keep;
   }
@@ -94,7 +105,9 @@ final class TxnPlan {
     return mode == Mode.LOOSE_IN_TURN;
   }
 
-  /** For the steps of a transaction that writes; null = they give way to no claim. */
+  /**
+   * Returns the reservation for a writing transaction's steps, or null if they ignore reservations.
+   */
   @Nullable Claim claimOfWrites() {
     return writes() ? claim : null;
   }
@@ -103,7 +116,10 @@ final class TxnPlan {
     return claim == null ? read : read.setClaim(claim);
   }
 
-  /** A part as Prepare and Commit carry it. */
+  /**
+   * Encodes a part for Prepare or Commit at the given feature level (the cluster-wide version that
+   * enables new formats).
+   */
   Part.Builder message(TxnPart part, int level) {
     Part.Builder message = part.message().setLarge(level >= Levels.V0_5);
     if (!writes()) {
@@ -125,7 +141,7 @@ final class TxnPlan {
     return deletes;
   }
 
-  /** The limit of the values in its answer. */
+  /** Returns the limit on the total bytes of values in the response. */
   int valueLimit() {
     return valueLimit;
   }
@@ -134,7 +150,7 @@ final class TxnPlan {
     return largeAnswer;
   }
 
-  /** What to answer if the obstacle that a step has met stays until the deadline. */
+  /** Returns the failure to report if a step is still rejected for this reason at the deadline. */
   Failed blocked(StepAnswer refused, RetryReason obstacle) {
     String message =
         switch (obstacle) {
@@ -155,7 +171,7 @@ final class TxnPlan {
     return op;
   }
 
-  /** A failure that no group has reported. */
+  /** Returns a failure that originates in the coordinator rather than in a group. */
   Failed failed(StepRouter router, FailureCode code, String message) {
     int group = router.slots().groupOf(anchorSlot());
     return Failed.notApplied(group, router.term(group), code, message);

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the results of a transaction's parts, and turns them into its answer. */
+/**
+ * Collects the results of a transaction's parts (each group's share of the operations) and builds
+ * the response. The primary is the group that decides the two-phase commit.
+ */
 final class TxnResults {
   private final TxnPlan plan;
   private final @Nullable CommandResult[] results;
@@ -21,6 +24,8 @@ final class TxnResults {
   }
 
   /**
+   * Adds the results of one part.
+   *
    * @throws IllegalStateException unless there is one result for each operation
    */
   void add(TxnPart part, List<CommandResult> ofPart) {
@@ -37,14 +42,14 @@ final class TxnResults {
     }
   }
 
-  /** In the order of their operations. */
+  /** Returns the results collected so far, in the order of their operations. */
   List<CommandResult> soFar() {
     return Arrays.stream(results).filter(Objects::nonNull).toList();
   }
 
   /**
-   * The failure of the first operation at which the values exceed their limit; null = they do not.
-   * A group can check only its own part.
+   * Returns a failure for the first operation at which the values exceed the size limit, or null if
+   * they fit. The total is checked here because a group sees only its own part.
    */
   @Nullable CommandResult excess() {
     long bytes = 0;
@@ -70,7 +75,7 @@ final class TxnResults {
     return bytes;
   }
 
-  /** Whether a delete of the parts that have been added has found its key. */
+  /** Returns whether a delete among the results so far found an existing key. */
   boolean hasDeletedKey() {
     for (int op = 0; op < results.length; op++) {
       CommandResult result = results[op];
@@ -81,7 +86,7 @@ final class TxnResults {
     return false;
   }
 
-  /** The answer of a snapshot whose parts have all been added. */
+  /** Returns the response to a snapshot read whose parts have all been added. */
   KvAnswer ofSnapshot(StepAnswer anchor) {
     CommandResult excess = excess();
     return excess == null
@@ -89,7 +94,10 @@ final class TxnResults {
         : opFailed(anchor, excess);
   }
 
-  /** The answer that a Commit gives, if it is no refusal. */
+  /**
+   * Returns the transaction's response, given a Commit that was not rejected for a transient
+   * reason.
+   */
   KvAnswer ofCommit(TxnPart local, StepAnswer anchor) {
     CommandResult result = anchor.result();
     if (!anchor.isOk()) {
@@ -99,7 +107,7 @@ final class TxnResults {
       return new KvAnswer.Committed(anchor.group(), anchor.term(), List.of());
     }
     if (plan.keepsResults()) {
-      // They may be those of an earlier attempt, so this attempt's own do not count.
+      // The stored results may come from an earlier attempt, so they replace those collected here.
       requireCount(result.getResultsList(), results.length);
       return new KvAnswer.Committed(anchor.group(), anchor.term(), result.getResultsList());
     }
@@ -109,7 +117,10 @@ final class TxnResults {
         : ofSnapshot(anchor);
   }
 
-  /** The answer for a step in which an operation has failed, or which is invalid as a whole. */
+  /**
+   * Returns the response for a step in which an operation has failed, or which is invalid as a
+   * whole.
+   */
   KvAnswer ofFailure(StepAnswer step) {
     if (step.result().hasFailedOp()) {
       return opFailed(step, step.result());

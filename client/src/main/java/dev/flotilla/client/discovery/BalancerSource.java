@@ -15,9 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Reads the layout from a balancer over HTTP.
+ * Fetches the cluster's layout (the groups, their members and the owner of each slot) from a
+ * balancer over HTTP.
  *
- * @param balancer its base address
+ * @param balancer the balancer's base URL
  */
 public record BalancerSource(URI balancer, HttpClient http) implements LayoutSource {
   /** Path at which a balancer serves its {@link ClusterLayout}. */
@@ -30,7 +31,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     URI belowPath = BalancerUrls.of(balancer, PATH);
     URI atRoot = balancer.resolve(PATH);
     return get(belowPath, timeout)
-        // Clients before 0.3 ignored the path, so a program may give one that nothing serves.
+        // Clients before release 0.3 ignored the URL's path, so a program may pass a wrong one.
         .thenCompose(response ->
             response.statusCode() / 100 == 4 && !belowPath.equals(atRoot)
                 ? get(atRoot, timeout)
@@ -57,7 +58,8 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
   }
 
   private static String reason(Throwable failure) {
-    // First, because the JDK gives a handshake that times out a ConnectException as its cause.
+    // Timeouts are checked first, because the JDK gives a handshake that times out a
+    // ConnectException as its cause.
     if (failure instanceof HttpTimeoutException
         || failure.getCause() instanceof HttpTimeoutException) {
       return DiscoveryException.NO_ANSWER;

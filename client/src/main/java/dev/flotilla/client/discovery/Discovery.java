@@ -14,13 +14,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a cluster. Queries all sources at once and takes the first answer. Without one it repeats
- * after a pause, so that a cluster that is still starting is found too.
+ * Discovers a cluster's layout (the groups, their members and the owner of each slot) from seed
+ * addresses. Queries all sources concurrently and takes the first response. If none responds,
+ * retries after a pause, so that a cluster that is still starting is found too.
  */
 public final class Discovery {
   private static final long ASK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Each question opens a connection: TCP, TLS and HTTP/2 come before it. */
+  /**
+   * The round trips of a query, including the TCP, TLS and HTTP/2 handshakes of its new connection.
+   */
   private static final int ASK_ROUND_TRIPS = 4;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -32,10 +35,13 @@ public final class Discovery {
   private final long deadlineNanos;
   private final CompletableFuture<Layout> found = new CompletableFuture<>();
 
-  /** Per source: why it gave no layout. */
+  /** The reason why each source returned no layout. */
   private final AtomicReferenceArray<String> failures;
 
-  /** It doubles while all sources are silent, because they may just be far. */
+  /**
+   * The timeout of one query. It doubles while all sources time out, because the cause may be a
+   * high-latency link.
+   */
   private volatile long askTimeoutNanos = ASK_TIMEOUT_NANOS;
 
   private volatile boolean allWereSilent;
@@ -54,10 +60,10 @@ public final class Discovery {
   }
 
   /**
-   * Fails with a {@link DiscoveryException} when no source answers in time, or at once when a
-   * source belongs to another cluster.
+   * Discovers the layout. The future fails with a {@link DiscoveryException} when no source answers
+   * in time, or immediately when a source belongs to another cluster.
    *
-   * @param clusterId id of the expected cluster; null = any
+   * @param clusterId id of the expected cluster, or null to accept any
    */
   public static CompletableFuture<Layout> find(
       List<LayoutSource> sources,
@@ -69,14 +75,16 @@ public final class Discovery {
     return discovery.found;
   }
 
-  /** Like {@link #find}, but asks each source once. */
+  /** Like {@link #find}, but queries each source once. */
   public static CompletableFuture<Layout> askOnce(
       List<LayoutSource> sources, String clusterId, RouterEnvironment environment) {
     return askOnce(sources, clusterId, environment, 0);
   }
 
   /**
-   * @param distanceNanos the round trip to the sources, as far as it is known
+   * Queries each source once.
+   *
+   * @param distanceNanos the round-trip time to sources at other sites, or 0 if unknown
    */
   public static CompletableFuture<Layout> askOnce(
       List<LayoutSource> sources,

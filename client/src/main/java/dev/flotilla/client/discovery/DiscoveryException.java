@@ -4,11 +4,14 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** No cluster was found. The message lists each address with its failure. */
+/** Signals that no cluster was found. The message lists each address with its failure. */
 public final class DiscoveryException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Says little about the address, so any other reason replaces it. */
+  /**
+   * The reason reported for a timeout. Any other failure of the same address is more informative
+   * and takes precedence.
+   */
   static final String NO_ANSWER = "no answer in time";
 
   private final boolean otherCluster;
@@ -22,12 +25,12 @@ public final class DiscoveryException extends Exception {
     this.otherCluster = otherCluster;
   }
 
-  /** Whether an address answered for another cluster than the expected one. */
+  /** Returns whether an address belongs to a different cluster than the expected one. */
   boolean isOtherCluster() {
     return otherCluster;
   }
 
-  /** Whether the connection was refused or the host name is unknown. */
+  /** Returns whether the connection was refused or the host name is unknown. */
   static boolean isRefusedConnection(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException || cause instanceof UnknownHostException) {

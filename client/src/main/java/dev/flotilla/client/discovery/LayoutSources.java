@@ -9,15 +9,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes and balancers that the user configured. */
+/**
+ * The seed nodes and balancers that the user configured, from which a client fetches the cluster's
+ * layout (the groups, their members and the owner of each slot).
+ */
 public final class LayoutSources implements AutoCloseable {
   private final List<LayoutSource> sources = new ArrayList<>();
   private final @Nullable Credentials credentials;
   private @Nullable HttpClient http;
 
   /**
+   * Creates a source for each address.
+   *
    * @param addresses {@code host:port} of a node, {@code http://host:port} of a balancer
-   * @param credentials for balancers at {@code https://}; null = the system's authorities
+   * @param credentials for balancers at {@code https://}, or null to trust the system's certificate
+   *     authorities
    * @throws IllegalArgumentException when an address is malformed
    */
   public LayoutSources(List<String> addresses, Network network, @Nullable Credentials credentials) {

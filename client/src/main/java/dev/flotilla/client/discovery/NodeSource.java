@@ -17,10 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads the layout from a node over gRPC.
+ * Fetches the cluster's layout (the groups, their members and the owner of each slot) from a node
+ * over gRPC.
  *
- * @param address of its gRPC server
- * @param tls whether the network has a certificate
+ * @param address the address of the node's gRPC server
+ * @param tls whether {@code network} is configured with a client certificate
  */
 record NodeSource(NodeAddress address, Network network, boolean tls) implements LayoutSource {
 
@@ -32,7 +33,10 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
                 .thenCompose(text -> CompletableFuture.failedFuture(new DiscoveryException(text))));
   }
 
-  /** A new channel for each query avoids gRPC's back-off after a failed connection. */
+  /**
+   * Returns a builder for a new channel. Using one per query avoids gRPC's back-off after a failed
+   * connection.
+   */
   private NettyChannelBuilder channel() {
     return network.channelBuilder(address, network.nextLoop());
   }
@@ -69,7 +73,7 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
   private CompletableFuture<String> reason(Status status, Duration timeout) {
     return switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> completedFuture(DiscoveryException.NO_ANSWER);
-      // INTERNAL: the response was not HTTP/2.
+      // INTERNAL means that the response was not HTTP/2.
       case UNAVAILABLE, INTERNAL, UNKNOWN -> whyNotConnected(status, timeout);
       case UNIMPLEMENTED -> completedFuture("this is not a Flotilla node of this version");
       default -> completedFuture(String.valueOf(status.getDescription()));
@@ -87,8 +91,8 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
                   "it closed the connection: it refuses this client's certificate, or does not"
                       + " speak TLS"));
     }
-    // A port with TLS closes a connection in plain text without a word. A handshake tells it from
-    // a port of another program.
+    // A TLS port closes a plaintext connection without an error message. A TLS handshake
+    // distinguishes such a port from the port of another program.
     return call(channel().useTransportSecurity(), timeout)
         .handle((ignored, failure) ->
             failure == null

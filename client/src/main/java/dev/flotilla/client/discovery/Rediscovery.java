@@ -10,8 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the configured addresses for the layout again while a router cannot reach a group. The nodes
- * may have come back at other addresses, and then none of the known ones can say so.
+ * Fetches the cluster's layout (the groups, their members and the owner of each slot) from the seed
+ * addresses again while a router cannot reach a group. All nodes may have restarted at new
+ * addresses, in which case no known address can report the change.
  */
 public final class Rediscovery {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -29,7 +30,9 @@ public final class Rediscovery {
   }
 
   /**
-   * @param search like {@link Discovery#askOnce}, for the router's cluster
+   * Enables rediscovery for a router.
+   *
+   * @param search discovers the router's cluster, like {@link Discovery#askOnce}
    */
   public static void attach(
       Router router, Supplier<CompletableFuture<Layout>> search, RouterEnvironment.Timer timer) {
@@ -57,7 +60,8 @@ public final class Rediscovery {
     }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DiscoveryException refusal && refusal.isOtherCluster()) {
-        // Its keys, revisions and leases are not those that the program has seen.
+        // The router must not switch, because the other cluster has different keys, revisions and
+        // leases.
         router.explainFailures(refusal.getMessage() + "; connect again to use that cluster");
       }
     }

@@ -22,14 +22,20 @@ import java.io.InputStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The answers of an exchange. The balancer writes them and the client reads them. */
+/**
+ * The codec for the responses of {@code POST /v1/exchange}, the Java client's protocol with
+ * balancers. The balancer encodes and the client decodes. A response concerns either the sharded
+ * keys or a keyspace (an etcd-compatible MVCC store in one Raft group).
+ */
 public final class AnswerFormat {
-  /** Far above any answer. Guards against endless output from a wrong server. */
+  /**
+   * A limit far above any real response, which guards against endless output from a wrong server.
+   */
   private static final int MAX_ANSWER_BYTES = 256 << 20;
 
   private AnswerFormat() {}
 
-  /** A call that had no effect. */
+  /** Encodes the failure of a call that had no effect. */
   public static Answer.Builder refusal(FailureCode code, String message) {
     return failure(code, false, message);
   }
@@ -40,7 +46,7 @@ public final class AnswerFormat {
             Failure.newBuilder().setCode(code.name()).setUnknown(unknown).setMessage(message));
   }
 
-  /** The answer to a write. Clients expect a kind of its own for the sum of an add. */
+  /** Encodes the response to a write. Clients expect the sum of an add as {@code KIND_ADDED}. */
   public static Answer.Builder ofWrite(KvRequest.Write write, KvAnswer answer) {
     if (!(write.message().hasAdd() && answer instanceof KvAnswer.Written done)) {
       return ofKeys(answer);
@@ -52,7 +58,10 @@ public final class AnswerFormat {
     return Answer.newBuilder().setGroup(done.group()).setTerm(done.term()).setKey(sum);
   }
 
-  /** The answer to a scan. A client that knows no types would take a typed key for a string. */
+  /**
+   * Encodes the response to a scan. Fails the scan if it lists a Redis collection for a client that
+   * does not know value types and would mistake the collection for a string.
+   */
   public static Answer.Builder ofScan(ScanKeys scan, KvAnswer answer) {
     if (!scan.getKnowsTypes() && answer instanceof KvAnswer.Keys page) {
       for (KvAnswer.Key key : page.keys()) {
@@ -64,7 +73,10 @@ public final class AnswerFormat {
     return ofKeys(answer);
   }
 
-  /** Why the client of an earlier release cannot list or watch a key. */
+  /**
+   * Returns the error message for a client of an earlier release that lists or watches a
+   * collection.
+   */
   public static String unknownType(ByteString key, ValueType type) {
     return "the key '%s' holds a Redis %s, which this client does not know; update the client jar"
         .formatted(Refusals.printable(key), ValueTypes.name(type));
@@ -107,7 +119,10 @@ public final class AnswerFormat {
     return written.setGroup(answer.group()).setTerm(answer.term());
   }
 
-  /** A client of 0.3 would take a code that it does not know for a bug, and would not retry. */
+  /**
+   * Maps a code to one that all releases know. A client of release 0.3 would treat an unknown code
+   * as an internal error, and would not retry.
+   */
   private static FailureCode knownToAll(FailureCode code) {
     return code == FailureCode.KEY_LOCKED ? FailureCode.SLOT_MOVING : code;
   }
@@ -209,7 +224,10 @@ public final class AnswerFormat {
     };
   }
 
-  /** The failure in an answer. Any other answer is one that does not fit its call. */
+  /**
+   * Decodes a failure. A response of any other kind does not match its call, and becomes an
+   * internal error.
+   */
   static KvAnswer.Failed toFailure(Answer answer, boolean command) {
     Failure failure = answer.getFailure();
     return KvAnswer.Failed.unanswered(
@@ -228,8 +246,8 @@ public final class AnswerFormat {
   }
 
   /**
-   * Reads the next answer; null at the end. Unlike protobuf's own method, it never takes a part of
-   * a message for all of it.
+   * Reads the next length-delimited response, or returns null at the end of the stream. Unlike
+   * {@code parseDelimitedFrom}, this method never accepts a truncated message.
    */
   static @Nullable Answer read(InputStream in) throws IOException {
     int first = in.read();

@@ -39,16 +39,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database behind balancers. A read returns its whole value, and a scan the keys of all groups.
- * {@link #describe} must succeed before anything else is called. Thread-safe.
+ * Executes a client's requests through balancers. A read returns the whole value, and a scan
+ * returns the keys of all groups. {@link #describe} fetches the cluster's layout (the groups, their
+ * members and the owner of each slot), and must succeed before any other method is called.
+ * Thread-safe.
  */
 public final class BalancerService implements KvService, MvccService {
-  // Queues beside those of the groups, whose ids are positive.
+  // The ids of the special queues. A group's queue uses the group's id, which is positive.
   private static final int ALL_GROUPS = 0;
   private static final int LONG_POLLS = -1;
   private static final int DESCRIPTIONS = -2;
 
-  /** Less the group of the first key. A transaction may wait for other groups and for locks. */
+  /**
+   * A transaction's queue id is this value minus the group id of its first key. Transactions have
+   * separate queues because they may wait for other groups and for locks.
+   */
   private static final int TRANSACTIONS = -3;
 
   private final Balancers balancers;
@@ -57,10 +62,12 @@ public final class BalancerService implements KvService, MvccService {
   private final AtomicReference<ExchangeHeader> header =
       new AtomicReference<>(ExchangeHeader.getDefaultInstance());
 
-  /** Used on the loop only. */
+  /** The queues by id. Confined to the event loop. */
   private final Map<Integer, CallQueue> queues = new HashMap<>();
 
-  /** It only chooses a call's queue and names the groups, so it may be old. */
+  /**
+   * The last fetched layout. It may be stale, because it only selects queues and names the groups.
+   */
   private volatile @Nullable Layout layout;
 
   private volatile boolean watchesNames;
@@ -71,7 +78,10 @@ public final class BalancerService implements KvService, MvccService {
     this.events = events;
   }
 
-  /** Learns the layout and the user. Completes with the failure, if there is one. */
+  /**
+   * Fetches the layout and the authenticated user's name. Completes with the failure, if there is
+   * one.
+   */
   public CompletableFuture<Optional<KvAnswer.Failed>> describe(CallOptions options) {
     Call.Builder describe = Call.newBuilder().setDescribe(Describe.getDefaultInstance());
     return send(DESCRIPTIONS, describe, false, options)
@@ -115,7 +125,10 @@ public final class BalancerService implements KvService, MvccService {
         answer -> AnswerFormat.toKeys(answer, command));
   }
 
-  /** A linearizable read needs the quorum too, and unlike a probe no right to observe. */
+  /**
+   * Probes a group with a linearizable read, which also needs a quorum but, unlike a probe command,
+   * does not require the {@code observe} privilege.
+   */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
             new MvccRequest.Read(group, HistoryReader.STATE, Consistency.LINEARIZABLE, 0, false),
@@ -148,10 +161,10 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Asks where a watch of these keys would begin now.
+   * Queries the position at which a watch on these keys would start now.
    *
-   * @param found makes the result of a position
-   * @param failed makes the result of a failure
+   * @param found maps the position to the result
+   * @param failed maps a failure to the result
    */
   public <T> CompletableFuture<T> position(
       KeyInterval keys,
@@ -165,7 +178,9 @@ public final class BalancerService implements KvService, MvccService {
                 .orElseGet(() -> failed.apply(AnswerFormat.toFailure(answer, false))));
   }
 
-  /** Announces a delete by prefix. Completes with the refusal, if there is one. */
+  /**
+   * Has the balancer authorise and audit a delete by prefix. Completes with the rejection, if any.
+   */
   public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
       KeyInterval prefix, CallOptions options) {
     Call.Builder call = Call.newBuilder().setBeginDeletion(CallFormat.range(prefix));
@@ -197,7 +212,10 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * @param awaited see {@link KeyWatch#reportAt}
+   * Starts a watch on sharded keys.
+   *
+   * @param awaited a position to report as soon as it is reached, or null; see {@link
+   *     KeyWatch#reportAt}
    */
   public RemoteWatch watch(
       KeyInterval keys,
@@ -245,7 +263,7 @@ public final class BalancerService implements KvService, MvccService {
 
   @Override
   public boolean combinesWrites(CallOptions options) {
-    return false; // the balancer runs each call alone
+    return false; // the balancer executes each call separately
   }
 
   @Override

@@ -34,16 +34,19 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The balancers that the user named, and HTTP to them. The client stays with one until it fails.
- * Thread-safe.
+ * The HTTP client for the balancers that the user configured. It uses one balancer until that
+ * fails, and then fails over to the next. Thread-safe.
  */
 public final class Balancers implements AutoCloseable {
   private static final long MIN_HEADER_TIMEOUT_NANOS = 1_000_000_000L;
 
-  /** Leaves time to renew the lease of a lock at another balancer. */
+  /**
+   * The longest wait for response headers, which leaves time to renew a lock's lease at another
+   * balancer.
+   */
   private static final long MAX_HEADER_TIMEOUT_NANOS = 3_000_000_000L;
 
-  /** The time to upload a byte at 250 kB a second. */
+  /** The time to upload a byte at 250 kB per second. */
   private static final long NANOS_PER_BYTE = 4_000;
 
   private static final int MAX_PROBLEM_BYTES = 2_048;
@@ -56,16 +59,21 @@ public final class Balancers implements AutoCloseable {
   private final HttpClient http;
   private final AtomicInteger current;
 
-  /** Not virtual threads: an application that keeps those busy would delay renewals of leases. */
+  /**
+   * The threads that read responses. They are platform threads, because an application that
+   * saturates the virtual thread scheduler would otherwise delay lease renewals.
+   */
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().daemon().name("flotilla-client-http").factory());
 
   /**
-   * @param addresses those that are not a balancer's are left out
-   * @param tls null = the system's authorities are trusted
-   * @param token asked for each request; null = none is sent
-   * @throws IllegalArgumentException when none is a balancer's, or one is malformed
+   * Creates a client that starts with a random balancer.
+   *
+   * @param addresses the configured addresses, of which only HTTP and HTTPS URLs are used
+   * @param tls the TLS context, or null to trust the system's certificate authorities
+   * @param token supplies the bearer token for each request, or null to send none
+   * @throws IllegalArgumentException when there is no balancer URL, or a URL is malformed
    */
   public Balancers(
       List<String> addresses,
@@ -100,9 +108,9 @@ public final class Balancers implements AutoCloseable {
   }
 
   /**
-   * Returns the token without blanks around it.
+   * Returns the token without surrounding whitespace.
    *
-   * @throws IllegalArgumentException when it cannot be one; the message does not show it
+   * @throws IllegalArgumentException when the token is malformed; the message does not reveal it
    */
   public static String checkedToken(String text) {
     String stripped = text.strip();
@@ -112,17 +120,22 @@ public final class Balancers implements AutoCloseable {
     return stripped;
   }
 
-  /** The number of the balancer to use now. */
+  /** Returns the index of the balancer in use. */
   int current() {
     return current.get();
   }
 
-  /** Changes to the next balancer, unless another failure has done that. */
+  /**
+   * Switches from the failed balancer to the next, unless a concurrent failure has already done so.
+   */
   void failed(int balancer) {
     current.compareAndSet(balancer, (balancer + 1) % addresses.size());
   }
 
-  /** Runs a task that blocks. Cancelling it interrupts it. After {@link #close} nothing runs. */
+  /**
+   * Runs a blocking task, which is interrupted if the future is cancelled. Does nothing after
+   * {@link #close}.
+   */
   Future<?> start(Runnable task) {
     try {
       return threads.submit(task);
@@ -132,9 +145,10 @@ public final class Balancers implements AutoCloseable {
   }
 
   /**
-   * Sends calls, and blocks until the balancer has admitted the request. Returns its answers.
+   * Sends calls, blocks until the balancer has admitted the request, and returns the response
+   * stream.
    *
-   * @param leftNanos until the last deadline of the calls
+   * @param leftNanos the time until the latest deadline of the calls
    */
   InputStream send(int balancer, ExchangeHeader header, List<Call> calls, long leftNanos)
       throws ExchangeException, IOException, InterruptedException {
@@ -163,7 +177,10 @@ public final class Balancers implements AutoCloseable {
     }
   }
 
-  /** A balancer sends its headers at once. One that is silent must leave time for the next. */
+  /**
+   * Returns how long to wait for response headers. A healthy balancer sends them immediately, and
+   * the wait for an unresponsive one must leave time to try the next.
+   */
   private Duration headerTimeout(long leftNanos) {
     return Duration.ofNanos(
         addresses.size() == 1
@@ -207,7 +224,7 @@ public final class Balancers implements AutoCloseable {
     };
   }
 
-  /** What a broken or missing connection means for the calls that it has not answered. */
+  /** Converts a connection failure to the failure of the calls that have no response yet. */
   ExchangeException lost(int balancer, Exception failure) {
     boolean unsent =
         failure instanceof ConnectException

@@ -26,15 +26,18 @@ import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Requests as the calls of an exchange. The client writes them and the balancer reads them. */
+/**
+ * The codec for the calls of {@code POST /v1/exchange}, the Java client's protocol with balancers.
+ * The client encodes each request as a call, and the balancer decodes and sanitizes it.
+ */
 public final class CallFormat {
   public static final String PATH = "/v1/exchange";
   public static final String CONTENT_TYPE = "application/x-protobuf";
 
-  /** Calls in one HTTP request. */
+  /** The maximum number of calls in one HTTP request. */
   public static final int MAX_CALLS = 128;
 
-  /** The largest transaction that a cluster can allow, with room for its encoding. */
+  /** The size of the largest transaction that a cluster can allow, plus encoding overhead. */
   public static final int MAX_BODY_BYTES = 5 << 20;
 
   private static final int MAX_SCAN_KEYS = 1_000;
@@ -47,6 +50,8 @@ public final class CallFormat {
     return switch (request) {
       case KvRequest.Write write -> {
         Command command = write.message();
+        // Writes that need the feature level (the cluster-wide version that enables new formats) of
+        // release 0.4 or later use the generic field.
         if (write.operation().level(command) >= Levels.V0_4) {
           yield call.setWrite(command);
         }
@@ -105,10 +110,10 @@ public final class CallFormat {
   }
 
   /**
-   * The request of a call for sharded keys. A write loses the fields that this version does not
-   * know: the gate cannot check them, and replicas of different versions would disagree on them.
+   * Decodes a call for sharded keys. Unknown fields are stripped from a write, because admission
+   * control cannot check them, and replicas of different versions would interpret them differently.
    *
-   * @throws IllegalArgumentException when it is another call, or a number is out of range
+   * @throws IllegalArgumentException when the call is of another kind, or a number is out of range
    */
   public static KvRequest request(Call call) {
     return switch (call.getOpCase()) {
@@ -159,7 +164,8 @@ public final class CallFormat {
         && op.hasPut()
         && !op.getPut().hasCondition()
         && op.getPut().getEditsCount() == 0) {
-      // An import sends millions of these, and the general walk uses reflection.
+      // A fast path for plain puts: an import sends millions, and the generic traversal uses
+      // reflection.
       return !op.getUnknownFields().isEmpty() || !op.getPut().getUnknownFields().isEmpty();
     }
     if (value instanceof List<?> repeated) {
@@ -188,7 +194,7 @@ public final class CallFormat {
     requireNotNegative(put.getTtlMillis());
     requireNotNegative(put.getRestoredRevision());
     Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
-    // An empty condition would take room in the log.
+    // An empty condition would waste space in the log.
     return put.getCondition().getTestCase() == Condition.TestCase.TEST_NOT_SET
         ? known.clearCondition()
         : known.setCondition(accepted(put.getCondition()));
@@ -200,7 +206,10 @@ public final class CallFormat {
         .setCondition(accepted(delete.getCondition()));
   }
 
-  /** A session recognises a retry by its fields, and balancers have always sent both bounds. */
+  /**
+   * Sets both bounds explicitly, as balancers of all releases do, because deduplication recognises
+   * a retry by its fields.
+   */
   private static Add.Builder accepted(Add add) {
     requireNotNegative(add.getTtlMillis());
     Add.Builder known =
@@ -218,7 +227,10 @@ public final class CallFormat {
         .setCondition(accepted(touch.getCondition()));
   }
 
-  /** In a call, a test counts even if it is set to false. A group would refuse that. */
+  /**
+   * Normalises a condition. In a call, {@code absent} or {@code present} applies even if the field
+   * is set to false, which a group would reject.
+   */
   private static Condition accepted(Condition condition) {
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());

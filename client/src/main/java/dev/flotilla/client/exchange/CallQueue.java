@@ -22,19 +22,25 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Sends calls in batches, and repeats those that fail for a passing reason until their deadline.
- * Each group has a queue of its own, so that one without a leader delays no other. Confined to the
- * loop.
+ * Sends calls to a balancer in batches, and retries transient failures until the deadline. Commands
+ * get sequence numbers from a retry session (a client session for deduplication). Each group has a
+ * separate queue, so that a group without a leader delays no other. Confined to the event loop.
  */
 final class CallQueue {
-  /** The results that a group keeps for a client. No command is overtaken by more than these. */
+  /**
+   * The number of results that a group retains per client, and so the number of later commands that
+   * may overtake a command.
+   */
   private static final int SESSION_WINDOW = 1_024;
 
   private static final int MAX_PENDING_CALLS = 16_384;
   private static final long MAX_PENDING_BYTES = 64 << 20;
   private static final int MAX_BATCH_BYTES = 512 << 10;
 
-  /** After the deadline, for the balancer's own answer, which says more than a timeout. */
+  /**
+   * How long to wait past the deadline for the balancer's response, which is more informative than
+   * a local timeout.
+   */
   private static final long GRACE_NANOS = 500_000_000L;
 
   private static final long FIRST_PAUSE_NANOS = 10_000_000L;
@@ -43,7 +49,10 @@ final class CallQueue {
   /** How a queue spreads its calls over HTTP requests. */
   enum Mode {
     BATCHES(4, CallFormat.MAX_CALLS),
-    /** Each waits for a change, and must hold up no other. The caller repeats it. */
+    /**
+     * Sends each call in a separate request, because a long poll must not delay other calls. The
+     * caller handles retries.
+     */
     LONG_POLLS(1_024, 1);
 
     private final int maxRequests;
@@ -68,7 +77,10 @@ final class CallQueue {
   private boolean sendScheduled;
 
   /**
-   * @param header shared by the queues of a client; each corrects the user in it
+   * Creates a queue.
+   *
+   * @param header the request header that all queues of a client share; any of them updates it when
+   *     the balancer reports a different user
    */
   CallQueue(
       Mode mode,
@@ -133,7 +145,7 @@ final class CallQueue {
     sendSoon();
   }
 
-  /** After the tasks that the loop has now, so that their calls share a request. */
+  /** Schedules a send after the event loop's pending tasks, so that their calls share a request. */
   private void sendSoon() {
     if (!sendScheduled && !waiting.isEmpty()) {
       sendScheduled = true;
@@ -143,7 +155,7 @@ final class CallQueue {
 
   private void send() {
     sendScheduled = false;
-    // Also while no request may begin, so that expired calls do not pile up.
+    // Expired calls are dropped even while no request may start, so that they do not pile up.
     while (!waiting.isEmpty() && waiting.getFirst().answer.isDone()) {
       waiting.removeFirst();
     }
@@ -176,7 +188,10 @@ final class CallQueue {
     return batch;
   }
 
-  /** Returns false while the session's window is full. */
+  /**
+   * Assigns a sequence number if the call needs one. Returns false while the session's window is
+   * full.
+   */
   private boolean number(PendingCall call) {
     if (call.command && call.identity == null) {
       call.identity = session.begin();
@@ -189,7 +204,8 @@ final class CallQueue {
   private void retryOrGiveUp(PendingCall call, FailureCode code) {
     long full = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(call.attempts - 1, 16));
     long pauseNanos = full / 2 + loop.environment().random().nextLong(full / 2);
-    // An attempt just before the deadline would only turn a certain outcome into an unknown one.
+    // An attempt just before the deadline would time out, turning a definite failure into an
+    // unknown outcome.
     if (!code.retryable() || call.deadlineNanos - loop.nanoTime() < 2 * full) {
       call.giveUp();
       return;
@@ -199,12 +215,12 @@ final class CallQueue {
     loop.after(
         pauseNanos,
         () -> {
-          waiting.addFirst(call); // the window waits for it
+          waiting.addFirst(call); // the session's window cannot advance past this call
           sendSoon();
         });
   }
 
-  /** One HTTP request, until its response ends. */
+  /** An HTTP request whose response has not ended. */
   private final class OpenRequest {
     private final int balancer = balancers.current();
     private final Map<Integer, PendingCall> unanswered = new HashMap<>();
@@ -230,7 +246,7 @@ final class CallQueue {
               });
     }
 
-    /** Runs on a thread of its own. */
+    /** Sends the calls and reads their responses. Runs on a dedicated thread. */
     private void read(ExchangeHeader sent, List<Call> calls, long leftNanos) {
       ExchangeException cause;
       try (InputStream in = balancers.send(balancer, sent, calls, leftNanos)) {
@@ -245,7 +261,7 @@ final class CallQueue {
         cause = balancers.lost(balancer, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        return; // by the watchdog, or because the client is closed
+        return; // interrupted by the watchdog, or because the client is closed
       }
       ExchangeException ofUnanswered = cause;
       loop.execute(() -> end(ofUnanswered));
@@ -266,7 +282,7 @@ final class CallQueue {
       }
       FailureCode code = AnswerFormat.code(answer.getFailure());
       if (code == FailureCode.NO_LEADER || code == FailureCode.TIMEOUT) {
-        balancers.failed(balancer); // it may be the one that cannot reach the nodes
+        balancers.failed(balancer); // this balancer may be cut off from the nodes
       }
       call.attemptFailed(code, answer);
       retryOrGiveUp(call, code);

@@ -2,7 +2,10 @@ package dev.flotilla.client.exchange;
 
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 
-/** An exchange failed as a whole. Has no stack trace, because it is part of normal operation. */
+/**
+ * Signals that a whole HTTP request to a balancer's {@code /v1/exchange} endpoint failed, with all
+ * its unanswered calls. It has no stack trace, because such failures are part of normal operation.
+ */
 final class ExchangeException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call with all its attempts. It is unknown when some attempt is unknown and none is answered
- * with a result: a later refusal is valid for its own attempt only. Reads are never unknown.
+ * The state of one call to a balancer across its attempts. The outcome is unknown if any attempt's
+ * outcome is unknown and none returned a result, because a later rejection covers only its own
+ * attempt. The outcome of a read is never unknown.
  */
 final class PendingCall {
   final CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -20,10 +21,13 @@ final class PendingCall {
   final int bytes;
   private final Call call;
 
-  /** Null for a query, and until a command has its number. */
+  /**
+   * The client id and sequence number for deduplication, or null for a query and until they are
+   * assigned.
+   */
   @Nullable CallerIdentity identity;
 
-  /** Whether the number is of the queue's session, and not the caller's own. */
+  /** Whether the {@link CallQueue} assigned the sequence number, rather than the caller. */
   boolean numberedHere;
 
   boolean inFlight;
@@ -33,7 +37,10 @@ final class PendingCall {
   private FailureCode code = FailureCode.TIMEOUT;
   private String reason = "the request could not be sent in time";
 
-  /** The operation of a transaction that the last attempt failed at; -1 = none. */
+  /**
+   * The index of the transaction's operation at which the last attempt failed, or -1 if there is
+   * none.
+   */
   private int failedOp = -1;
 
   PendingCall(Call call, boolean command, @Nullable CallerIdentity identity, long deadlineNanos) {
@@ -44,7 +51,7 @@ final class PendingCall {
     this.bytes = call.getSerializedSize();
   }
 
-  /** The next attempt. */
+  /** Marks the call as in flight, and returns the message for the next attempt. */
   Call send(long nowNanos) {
     inFlight = true;
     attempts++;
@@ -69,15 +76,15 @@ final class PendingCall {
     failedOp = -1;
   }
 
-  /** The balancer has answered an attempt with a failure. */
+  /** Records a failure that the balancer returned for an attempt. */
   void attemptFailed(FailureCode newCode, Answer refusal) {
     attemptFailed(newCode, refusal.getFailure().getUnknown(), refusal.getFailure().getMessage());
     failedOp = refusal.hasFailedOp() ? refusal.getFailedOp() : -1;
   }
 
   /**
-   * Call before each attempt. It ends a command that may have been applied as another user, in
-   * whose session alone the retry would be recognised.
+   * Fails a command that may already have been applied under a different user, because retries are
+   * deduplicated per user. Call before each attempt.
    */
   void sendOnlyAs(String nextUser) {
     if (maybeApplied && !nextUser.equals(user)) {

@@ -16,14 +16,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on sharded keys that a balancer runs, for the length of one response. When that breaks,
- * the listener learns that the watch has ended, and may start another at its position.
+ * A watch on sharded keys that runs on a balancer and lasts for one streaming HTTP response. When
+ * the response breaks, the listener is notified of the end, and may start another watch at the last
+ * position.
  */
 public final class RemoteWatch {
-  /** A balancer reports an idle watch's position every ten seconds. */
+  /** The read timeout. A balancer reports an idle watch's position every ten seconds. */
   private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Before the end is reported, so that no listener reconnects in a busy loop. */
+  /**
+   * The delay before a broken watch is reported as ended, so that no listener reconnects in a busy
+   * loop.
+   */
   private static final long PAUSE_MILLIS = 200;
 
   private final Balancers balancers;
@@ -34,6 +38,8 @@ public final class RemoteWatch {
   private volatile @Nullable Future<?> reader;
 
   /**
+   * Creates a watch on the current balancer.
+   *
    * @param listener called on the watch's own thread
    */
   RemoteWatch(Balancers balancers, RouterEnvironment.Timer timer, KeyWatch.Listener listener) {
@@ -58,7 +64,10 @@ public final class RemoteWatch {
         });
   }
 
-  /** Returns false when the watch broke, and true when the listener is done with it. */
+  /**
+   * Streams updates to the listener. Returns false if the stream broke, and true if the listener is
+   * done.
+   */
   private boolean follow(ExchangeHeader header, Call watch) throws InterruptedException {
     try (InputStream in = balancers.send(balancer, header, List.of(watch), MAX_SILENCE_NANOS)) {
       for (Answer answer = next(in); answer != null; answer = next(in)) {
@@ -101,7 +110,7 @@ public final class RemoteWatch {
     }
   }
 
-  /** Returns false when the listener wants no more. */
+  /** Waits until the listener is ready. Returns false if the listener wants no more events. */
   private boolean awaitListener() throws InterruptedException {
     resumed.drainPermits();
     while (!listener.isReady() && listener.isPermitted()) {
@@ -112,7 +121,7 @@ public final class RemoteWatch {
     return listener.isPermitted();
   }
 
-  /** Returns whether more can follow. */
+  /** Passes an update to the listener, and returns whether more can follow. */
   private boolean deliver(WatchUpdate update) throws IOException {
     if (!update.getLoss().isEmpty()) {
       listener.lost(update.getLoss());
@@ -129,7 +138,7 @@ public final class RemoteWatch {
     return true;
   }
 
-  /** Call when the listener is ready again. */
+  /** Resumes delivery. Call when the listener is ready again. */
   public void resume() {
     resumed.release();
   }

@@ -8,9 +8,10 @@ import dev.flotilla.range.KeyInterval;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the history separately for each subscription, for a process with few watches.
+ * Change feeds that poll a group's history separately for each subscription, which suits a process
+ * with few watches.
  *
- * @param options for each request
+ * @param options the options for each request
  */
 public record DirectFeeds(
     MvccService service, TaskLoop loop, CallOptions options, EventFilter filter) implements Feeds {
@@ -38,7 +39,7 @@ public record DirectFeeds(
     private final Subscriber subscriber;
     private Cursor cursor;
 
-    /** Read, and not yet taken. */
+    /** The batch that has been read but not yet delivered, if any. */
     private HistoryReader.@Nullable Batch held;
 
     private boolean reading;

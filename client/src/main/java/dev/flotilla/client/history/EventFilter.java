@@ -4,22 +4,25 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 
 /**
- * What a group with slots leaves out of its events. The markers of moves pass every filter.
+ * A server-side filter on the watch events of a sharded group. The marker events of slot migrations
+ * pass every filter.
  *
- * @param omitTypes has the bit {@code 1 << number} of each {@link ValueType} that is left out
- * @param withNotes adds the notes of writes and the changes of an expiry, from level 6 on
+ * @param omitTypes a mask with the bit {@code 1 << number} set for each omitted {@link ValueType}
+ * @param withNotes whether to add events for expiry changes and for notes (opaque bytes that a
+ *     writer attaches to a write for watchers). Needs a feature level (the cluster-wide version
+ *     that enables new formats) of at least 6
  */
 public record EventFilter(
     int omitTypes, boolean omitValues, boolean onlyRemovals, boolean withNotes) {
   public static final EventFilter NONE = new EventFilter(0, false, false, false);
 
-  /** Deletes and expiries, of all types. */
+  /** Selects the deletes and expiries of keys of all types. */
   public static final EventFilter REMOVALS = new EventFilter(0, true, true, false);
 
-  /** All that happens to keys, without values. */
+  /** Selects all events, including notes and expiry changes, without values. */
   public static final EventFilter NOTES = new EventFilter(0, true, false, true);
 
-  /** The changes of keys of these types, without values. */
+  /** Returns a filter for the changes of keys of these types, without values. */
   public static EventFilter ofTypes(ValueType... types) {
     int omitted = 0;
     for (ValueType type : ValueType.values()) {

@@ -6,38 +6,48 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * Supplies watches with the events of single groups. A balancer shares one read among all its
- * watches; {@link DirectFeeds} reads for each. Everything runs on the watches' loop.
+ * The per-group change feeds from which watches get their events. A balancer's implementation
+ * shares one read among all its watches, whereas {@link DirectFeeds} reads separately for each. All
+ * methods and callbacks run on the watches' event loop.
  */
 public interface Feeds {
   /**
-   * No callback runs before this method returns.
+   * Subscribes to a group's events for a key range. No callback runs before this method returns.
    *
-   * @param from the first log index wanted
-   * @param state an answer of the group to {@link HistoryReader#STATE}
+   * @param from the first log index to deliver
+   * @param state the group's response to {@link HistoryReader#STATE}
    */
   Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber);
 
   interface Subscriber {
-    /** Whether it takes events now. If not, it calls {@link Subscription#resume} later. */
+    /**
+     * Returns whether the subscriber accepts events now. If not, it must call {@link
+     * Subscription#resume} later.
+     */
     boolean isReady();
 
     /**
-     * @param events of whole log entries, in order and not empty, with the markers of all moves
-     * @param next the first log index that they do not cover
+     * Receives the next events.
+     *
+     * @param events the events of whole log entries, in order and not empty, including the marker
+     *     events of all slot migrations
+     * @param next the first log index that the events do not cover
      */
     void take(List<Event> events, long next);
 
-    /** The subscription has ended because its next events are gone. */
+    /** Called when the subscription ends because its next events have been compacted. */
     void compacted();
 
-    /** The subscription has ended because {@link #take} threw. */
+    /** Called when the subscription ends because {@link #take} threw. */
     void failed();
   }
 
   interface Subscription {
-    /** All events before this log index have been taken. It may lag behind {@code take}. */
+    /**
+     * Returns a log index before which all events have been delivered. It may lag behind the calls
+     * to the subscriber.
+     */
     long next();
 
     void resume();

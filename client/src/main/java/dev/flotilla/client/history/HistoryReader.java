@@ -20,21 +20,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads the history of a group of either kind, in whole revisions. Any replica may answer, so this
- * works without a quorum. The reader has no state: the caller keeps a {@link Cursor}. Futures
- * always complete normally.
+ * Reads the change history of a sharded or an MVCC group, in whole revisions. Any replica may
+ * answer, so this works without a quorum. The reader has no state: the caller keeps a {@link
+ * Cursor}. Futures always complete normally.
  *
- * @param options for each request
+ * @param options the options for each request
  */
 public record HistoryReader(
     MvccService service, int group, CallOptions options, EventFilter filter) {
-  /** Asks for a group's newest and oldest revision. The answer is small. */
+  /** The query for a group's newest and oldest revision. The response is small. */
   public static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
 
   /**
-   * One revision may delete more values than fit into memory. Beyond this size its events come
-   * without previous values, which etcd's clients must expect anyway.
+   * The size beyond which a revision's events omit previous values, which etcd clients must
+   * tolerate anyway. A single revision may delete more values than fit in memory.
    */
   private static final long MAX_BYTES_WITH_PREVIOUS = 48 << 20;
 
@@ -43,7 +43,7 @@ public record HistoryReader(
   }
 
   /**
-   * A place in the history.
+   * A position in the history.
    *
    * @param next the first revision that has not been read
    * @param index the highest log index seen. A replica applies it before it answers, so that the
@@ -52,12 +52,12 @@ public record HistoryReader(
    *     has to wait for a new entry
    */
   public record Cursor(long next, long index, boolean upToDate) {
-    /** Just after the state that a group has reported. */
+    /** Returns a cursor just after the state that a group has reported. */
     public static Cursor after(MvccAnswer.Read state) {
       return new Cursor(state.result().getRevision() + 1, state.index(), true);
     }
 
-    /** At a revision that may have happened already. */
+    /** Returns a cursor at the given revision, which may be in the past. */
     public Cursor at(long revision) {
       return new Cursor(revision, index, false);
     }
@@ -66,29 +66,31 @@ public record HistoryReader(
   public sealed interface Result {}
 
   /**
-   * @param events all of the keys up to the cursor, in order; may be empty
-   * @param newest revision of the replica that answered
-   * @param term of the replica that answered
+   * A successful read.
+   *
+   * @param events all events of the requested keys up to the cursor, in order; may be empty
+   * @param newest the newest revision of the responding replica
+   * @param term the term of the responding replica
    */
   public record Batch(List<Event> events, Cursor cursor, long newest, long term)
       implements Result {}
 
   /**
-   * The history at the given cursor is gone.
+   * The history at the requested cursor has been compacted.
    *
-   * @param oldest at the first revision that can be read
+   * @param oldest a cursor at the first revision that can still be read
    */
   public record Compacted(Cursor oldest) implements Result {}
 
-  /** Nothing was read. This includes a wait in which nothing happened. */
+  /** The read failed, or the long poll timed out without a new entry. */
   public record Unanswered(KvAnswer.Failed failure) implements Result {}
 
   /**
    * Reads the next events. An up-to-date cursor first waits for a new log entry, with a small
-   * query, so any number of readers can wait at once.
+   * query, so any number of readers can wait concurrently.
    *
    * @param previous whether events include previous values
-   * @param wait for the wait
+   * @param wait the options for the long poll
    */
   public CompletableFuture<Result> next(
       Cursor from, KeyInterval keys, boolean previous, CallOptions wait) {
@@ -113,7 +115,7 @@ public record HistoryReader(
 
   /**
    * Like {@link #next}, but the query for the events does the waiting. That saves a round trip, and
-   * occupies one of the few places that a connection has for large answers.
+   * occupies one of the few in-flight requests for large responses that a connection allows.
    */
   public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean previous) {
     ReadEvents query =

@@ -19,18 +19,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on a key range of the sharded store. Each key's changes arrive once and in order, also
- * when its slot moves. There is no order across keys.
+ * A watch on a key range of the sharded store. Each key's changes arrive once and in order, even
+ * when its slot migrates to another group. There is no order across keys.
  *
- * <p>The position is one log index per group. These rules keep it right:
+ * <p>The position is one log index per group. These rules keep it correct when the layout (the
+ * groups, their members and the owner of each slot) changes:
  *
  * <ul>
- *   <li>A group that gains slots has a marker in its history, with the source and the index at
- *       which the source froze them. The watch stops there until it has read the source that far.
+ *   <li>A group that gains slots has a marker in its history, naming the source group and the index
+ *       at which the source froze the slots (stopped writing to them). The watch pauses at the
+ *       marker until it has read the source that far.
  *   <li>A group that the position lacks was created later, and is read from its start.
- *   <li>A removed group stays in the position. If the watch had not read it up to its last freeze,
- *       it has missed changes.
- *   <li>A position beyond the end of a group's log is of another history, so it has missed changes.
+ *   <li>A removed group stays in the position. If the watch had not read that group up to its last
+ *       freeze, the watch has missed changes.
+ *   <li>A position beyond the end of a group's log comes from another history, so the watch has
+ *       missed changes.
  * </ul>
  */
 public final class KeyWatch {
@@ -40,43 +43,54 @@ public final class KeyWatch {
   /** A new watch waits this long for all groups. Then it begins with those that have answered. */
   private static final long START_NANOS = 1_000_000_000L;
 
-  /** Limits of the pause between two looks at a position that is awaited. */
+  /** The bounds of the polling interval while waiting for a position to be reached. */
   private static final long FIRST_LOOK_NANOS = 1_000_000L;
 
   private static final long MAX_LOOK_NANOS = 250_000_000L;
 
-  /** The position in a group in which the watch has not begun. It cannot be resumed. */
+  /** The position in a group in which the watch has not begun. A watch cannot resume from it. */
   private static final long NOT_BEGUN = 0;
 
-  /** Called on the loop. */
+  /** Receives a watch's events on the event loop. */
   public interface Listener {
-    /** Whether the listener accepts changes now. If not, it must call {@link #resume} later. */
+    /**
+     * Returns whether the listener accepts changes now. If not, it must call {@link #resume} later.
+     */
     boolean isReady();
 
     /**
-     * @param changes of one group, at least one; an event's version field holds the key's revision
-     * @param position from which a later watch continues after these changes
+     * Delivers changes.
+     *
+     * @param changes at least one change, all from one group; an event's version field holds the
+     *     key's revision
+     * @param position the position from which a later watch resumes after these changes
      */
     void changed(List<Event> changes, WatchPosition position);
 
-    /** All changes up to this position have been delivered. */
+    /** Reports that all changes up to this position have been delivered. */
     void reached(WatchPosition position);
 
-    /** Some changes cannot be delivered. {@link #missed} follows when all groups have answered. */
+    /**
+     * Reports that some changes cannot be delivered. {@link #missed} follows when all groups have
+     * reported their current positions.
+     */
     default void lost(String reason) {}
 
     /**
-     * Changes before this position are lost. To recover, the client lists the keys again and
-     * applies the changes that follow.
+     * Reports that changes before this position are lost. To recover, the client lists the keys
+     * again and applies the changes that follow.
      */
     void missed(WatchPosition position);
 
-    /** Whether the caller may still read the keys. Checked before each delivery, and when idle. */
+    /**
+     * Returns whether the caller may still read the keys. Checked before each delivery, and when
+     * idle.
+     */
     default boolean isPermitted() {
       return true;
     }
 
-    /** The watch has ended because of shutdown, a failure or a revoked permission. */
+    /** Reports that the watch has ended because of shutdown, a failure or a revoked permission. */
     void ended();
   }
 
@@ -88,13 +102,18 @@ public final class KeyWatch {
   private final Optional<WatchPosition> from;
   private final Listener listener;
 
-  /** Includes groups that were removed, and those that this process does not know yet. */
+  /**
+   * The next log index by group, including removed groups and those that this process does not know
+   * yet.
+   */
   private final SortedMap<Integer, Long> positions = new TreeMap<>();
 
-  /** The current groups. */
+  /** The watches on the current groups, by group id. */
   private final SortedMap<Integer, GroupWatch> parts = new TreeMap<>();
 
-  /** Finds the position of a new watch, or the next one after a loss. */
+  /**
+   * The running query for the position of a new watch, or for the next position after lost changes.
+   */
   private @Nullable EpochRound<MvccAnswer> round;
 
   private boolean begun;
@@ -133,7 +152,7 @@ public final class KeyWatch {
     });
   }
 
-  // ---- beginning ----
+  // ---- start-up ----
 
   private EpochRound<MvccAnswer> findPosition(Runnable then) {
     EpochRound<MvccAnswer> asked = watches.askAllGroups();
@@ -170,8 +189,9 @@ public final class KeyWatch {
   }
 
   /**
-   * The old position stays until the client is told, so that a resumed watch tells it too. The
-   * other groups deliver changes meanwhile.
+   * Reports lost changes and finds a new position. The old position is kept until the listener is
+   * notified, so that a watch resumed from it reports the loss too. The other groups deliver
+   * changes meanwhile.
    */
   private void lose(String reason) {
     if (round == null && !closed) {
@@ -180,7 +200,7 @@ public final class KeyWatch {
     }
   }
 
-  // ---- groups come and go ----
+  // ---- added and removed groups ----
 
   void followLayout() {
     if (!begun || closed) {
@@ -210,7 +230,7 @@ public final class KeyWatch {
     positionIn(group);
     Optional.ofNullable(parts.remove(group)).ifPresent(GroupWatch::close);
     if (!slots.groupEpochs().containsKey(group)) {
-      positions.remove(group); // it never had a key
+      positions.remove(group); // the group never had a key
     }
   }
 
@@ -233,7 +253,7 @@ public final class KeyWatch {
   private final class GroupWatch implements Feeds.Subscriber {
     private final int group;
 
-    /** The group's epoch in the table with which the watch began. */
+    /** The group's epoch (the slot table version of its last migration) when the watch began. */
     private final long firstEpoch;
 
     private MvccAnswer.@Nullable Read state;
@@ -246,7 +266,10 @@ public final class KeyWatch {
       this.firstEpoch = firstEpoch;
     }
 
-    /** Retries until the group answers. Other groups deliver changes meanwhile. */
+    /**
+     * Reads the group's state and subscribes, retrying until the group responds. Other groups
+     * deliver changes meanwhile.
+     */
     void join() {
       if (over) {
         return;
@@ -285,7 +308,7 @@ public final class KeyWatch {
     }
 
     void subscribe(MvccAnswer.Read now) {
-      // The old one closes last, so that a shared feed does not become idle in between.
+      // The old subscription closes last, so that a shared feed does not become idle in between.
       Feeds.Subscription old = subscription;
       state = now;
       subscription = feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
@@ -322,7 +345,8 @@ public final class KeyWatch {
       if (!changes.isEmpty()) {
         listener.changed(changes, position());
       } else if (marker == null) {
-        // A quiet client needs a position past the source before that group is removed.
+        // Even a client without changes needs a position past the migration's source before that
+        // group is removed.
         report();
       }
     }
@@ -341,7 +365,8 @@ public final class KeyWatch {
     }
 
     /**
-     * The source advances without a callback when it has no events for this watch, so this polls.
+     * Polls until the source group has been read up to its freeze. The source's position advances
+     * without a callback when it has no events for this watch.
      */
     private void awaitSource(Event marker, long pauseNanos) {
       loop.after(
@@ -406,7 +431,10 @@ public final class KeyWatch {
     return new WatchPosition(new TreeMap<>(positions));
   }
 
-  /** Clients take the first report as the sign that the watch has begun in all groups. */
+  /**
+   * Reports the current position. Clients take the first report as the sign that the watch has
+   * begun in all groups.
+   */
   private void report() {
     if (begun && !closed && round == null && !positions.containsValue(NOT_BEGUN)) {
       listener.reached(position());
@@ -427,7 +455,7 @@ public final class KeyWatch {
     loop.after(PROGRESS_NANOS, this::reportProgress);
   }
 
-  /** Reports the position as soon as it has come so far. May be called by any thread. */
+  /** Reports the position as soon as it reaches {@code awaited}. May be called by any thread. */
   public void reportAt(WatchPosition awaited) {
     loop.execute(() -> reportAt(awaited, FIRST_LOOK_NANOS));
   }
@@ -464,10 +492,11 @@ public final class KeyWatch {
   }
 
   /**
-   * A watch that cannot reach a group is silent, like one without changes. This tells them apart.
-   * May be called by any thread.
+   * Distinguishes a watch that cannot reach a group from one that has no changes. May be called by
+   * any thread.
    *
-   * @param then hears after that time whether all changes from before this call have been delivered
+   * @param then receives, after {@code nanos}, whether all changes from before this call have been
+   *     delivered
    */
   public void checkProgress(long nanos, Consumer<Boolean> then) {
     loop.execute(() -> {

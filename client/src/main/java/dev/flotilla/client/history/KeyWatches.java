@@ -23,9 +23,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** The watches on sharded keys of one process. It tells them when groups come and go. */
+/**
+ * Creates and tracks the watches on sharded keys of one process, and notifies them when groups are
+ * added to or removed from the cluster's layout (the groups, their members and the owner of each
+ * slot). A group's epoch is the slot table version of its last slot migration.
+ */
 public final class KeyWatches implements AutoCloseable {
-  /** How long a round waits for a group that has never had a slot. */
+  /** How long a position query waits for a group that has never had a slot. */
   private static final long NEW_GROUP_NANOS = 250_000_000L;
 
   final TaskLoop loop;
@@ -35,14 +39,16 @@ public final class KeyWatches implements AutoCloseable {
   private final CallOptions options;
   private final RouterEnvironment.Cancellable following;
 
-  // Used on the loop only.
+  // Confined to the event loop.
   private final Set<KeyWatch> open = new LinkedHashSet<>();
   private List<Integer> groups = List.of();
   private int movedGroups;
   private boolean closed;
 
   /**
-   * @param options for the requests that open watches send to find their place
+   * Creates the registry.
+   *
+   * @param options the options for the requests with which open watches find their position
    */
   public KeyWatches(
       MvccService service, LiveLayout layouts, Feeds feeds, TaskLoop loop, CallOptions options) {
@@ -57,7 +63,7 @@ public final class KeyWatches implements AutoCloseable {
   /**
    * Creates a watch; call {@link KeyWatch#start} next.
    *
-   * @param from where an earlier watch ended; empty = start now
+   * @param from where an earlier watch ended, or empty to start now
    */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
@@ -76,11 +82,11 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   /**
-   * Asks all groups how far they are; see {@link #positionOf}. The answers belong to one slot
-   * table: a watch that began before a move in its source and after it in its target would skip
-   * changes.
+   * Queries all groups for their log positions; see {@link #positionOf}. The responses are
+   * consistent with one slot table, because a watch that began before a migration in the source
+   * group and after it in the destination would skip changes.
    *
-   * @param patient whether a group that does not answer is asked again, instead of ending the round
+   * @param patient whether to retry a group that does not respond, instead of ending the round
    */
   public EpochRound<MvccAnswer> askAllGroups(CallOptions call, boolean patient) {
     return EpochRound.start(
@@ -116,8 +122,9 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   /**
-   * A group that is being founded must not hold up watches. It has had no change, so a watch may
-   * read it from its start. Its own answer is better, because its history may begin later.
+   * Falls back to the start of the log if a bootstrapping group does not respond, so that it does
+   * not delay watches. Such a group has had no changes. A real response is preferred, because the
+   * group's history may begin later.
    */
   private CompletableFuture<MvccAnswer> orItsStart(int group, CompletableFuture<MvccAnswer> state) {
     MvccAnswer start =
@@ -134,8 +141,8 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   /**
-   * The position just after a round's answers. It is past the end of removed groups, and 0 in
-   * groups that have not answered.
+   * Returns the position just after a round's answers. It is past the end of removed groups, and 0
+   * in groups that have not answered.
    */
   public static WatchPosition positionOf(EpochRound.Result<MvccAnswer> round) {
     SortedMap<Integer, Long> entries = new TreeMap<>();
@@ -151,7 +158,10 @@ public final class KeyWatches implements AutoCloseable {
     return new WatchPosition(entries);
   }
 
-  /** The epoch in a group's state; 0 = there is no state. Release 0.1 reports none, which is 1. */
+  /**
+   * Returns the epoch in a group's state, or 0 if the response has no state. Release 0.1 reports no
+   * epoch, which counts as 1.
+   */
   static long epochOf(MvccAnswer answer) {
     return answer instanceof MvccAnswer.Read state && state.result().getStatus() == Status.STATUS_OK
         ? Math.max(1, state.result().getEpoch())
@@ -172,7 +182,7 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   private void onLayout(Layout layout) {
-    // The count reveals a group that came and went between two layouts.
+    // The count reveals a group that was created and removed between two layouts.
     int moved = layout.slots().groupEpochs().size();
     if (!layout.kvGroups().equals(groups) || moved != movedGroups) {
       groups = layout.kvGroups();
@@ -181,7 +191,7 @@ public final class KeyWatches implements AutoCloseable {
     }
   }
 
-  /** Returns false when the process is closing. */
+  /** Registers a watch, or returns false if the process is closing. */
   boolean register(KeyWatch watch) {
     return !closed && open.add(watch);
   }

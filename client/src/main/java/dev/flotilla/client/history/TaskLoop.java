@@ -6,7 +6,8 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /**
- * An event loop with a timer. The state of watches, locks and renewals is confined to one.
+ * An event loop with a timer. The state of watches, locks and lease renewals is confined to such a
+ * loop.
  *
  * @param executor runs tasks one after another
  */
@@ -31,7 +32,10 @@ public record TaskLoop(Executor executor, RouterEnvironment environment) impleme
     after(RETRY_NANOS, task);
   }
 
-  /** Like {@link #retry}, but without a pause after an attempt that was long, such as a poll. */
+  /**
+   * Like {@link #retry}, but skips the pause if the attempt, such as a long poll, took longer than
+   * the pause.
+   */
   public void retrySince(long startNanos, Runnable task) {
     if (nanoTime() - startNanos > RETRY_NANOS) {
       task.run();
@@ -40,7 +44,10 @@ public record TaskLoop(Executor executor, RouterEnvironment environment) impleme
     }
   }
 
-  /** Like {@code whenCompleteAsync}, but an exception of the action reaches the loop's log. */
+  /**
+   * Like {@code whenCompleteAsync}, but an exception from the action is logged by the loop instead
+   * of being lost in a future.
+   */
   public <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, Throwable> action) {
     var unused = future.whenComplete((value, error) -> execute(() -> action.accept(value, error)));
   }

@@ -13,8 +13,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to get a lock with one lease. The caller performs {@link #step} and reports the
- * result; after a failure it performs the same step again. Not thread-safe.
+ * The state machine of one attempt to acquire a lock by etcd's recipe: each contender writes a key
+ * with its lease, and the oldest key holds the lock. The caller performs {@link #step} and reports
+ * the result; after a failure it performs the same step again. Not thread-safe.
  *
  * <p>An attempt that gives up removes its key. But a client that lost its connection may have tried
  * again with the same lease, and so with the same key. Therefore an attempt that finds its key
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * before the attempt is never removed, because its client may rely on it.
  */
 public final class Contender {
-  /** Small enough to need no memory reserved for the answer. */
+  /** The page size of a scan, small enough that no memory must be reserved for the response. */
   private static final int PAGE_BYTES = 12 << 10;
 
   /** What to do next. */
@@ -60,18 +61,23 @@ public final class Contender {
   private long plainKeyRevision;
   private boolean mustRewrite;
 
-  /** Revision at which this attempt wrote the key; 0 = it did not, or must leave the key alone. */
+  /**
+   * The revision at which this attempt wrote the key, or 0 if it did not or must not remove the
+   * key.
+   */
   private long writtenAt;
 
-  // The scan of the queue.
+  // The state of the scan of the contenders' keys.
   private ByteString nextKey = ByteString.EMPTY;
   private long scannedAt;
   private boolean foundOwnKey;
   private @Nullable KeyValue predecessor;
 
   /**
-   * @param wasGranted whether the key with this create revision is known to have got the lock. It
-   *     then needs no second write
+   * Creates a contender for a named lock.
+   *
+   * @param wasGranted tests whether the key with a given create revision is known to have acquired
+   *     the lock, in which case the key need not be rewritten
    */
   public Contender(ByteString name, ByteString value, long lease, LongPredicate wasGranted) {
     this.name = name;
@@ -85,7 +91,7 @@ public final class Contender {
     return key;
   }
 
-  /** The fencing token, once the lock is acquired. */
+  /** Returns the fencing token, once the lock is acquired. */
   public long createRevision() {
     return createRevision;
   }
@@ -98,6 +104,7 @@ public final class Contender {
                   .addFailure(
                       RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
                   .build());
+      // A plain key has this contender's name but is not attached to its lease.
       case DELETE_PLAIN_KEY -> new Step.Write(LockKeys.deleteIfWrittenAt(key, plainKeyRevision));
       case SCAN -> {
         RangeRequest.Builder page = LockKeys.candidates(name).setMaxCreateRevision(createRevision);
@@ -126,12 +133,12 @@ public final class Contender {
     return Query.newBuilder().setRange(range).setPageBytes(PAGE_BYTES).build();
   }
 
-  /** The query for {@link #hasOwnKey}. */
+  /** Returns the query for {@link #hasOwnKey}. */
   public Query ownKeyQuery() {
     return query(RangeRequest.newBuilder().setKey(key).setKeysOnly(true));
   }
 
-  /** Whether the answer shows that this attempt still has its place. */
+  /** Returns whether the result shows that this attempt's key is still in the queue. */
   public boolean hasOwnKey(QueryResult result) {
     return result.getRange().getResponse().getKvsList().stream()
         .anyMatch(kv ->
@@ -165,7 +172,8 @@ public final class Contender {
     }
     KeyValue present = result.getTxn().getResponses(0).getResponseRange().getKvs(0);
     if (present.getLease() != lease) {
-      // The others ignore this key. With its old create revision it would overtake the holder.
+      // Other contenders ignore this key, because it lacks the lease. If it were reused, its old
+      // create revision would put it ahead of the holder.
       plainKeyRevision = present.getModRevision();
       phase = Phase.DELETE_PLAIN_KEY;
       return;
@@ -207,7 +215,8 @@ public final class Contender {
     if (isFirstPage) {
       decide(foundOwnKey);
     } else {
-      // Pages need no common revision, because older keys only go. But the own key may have gone.
+      // Pages need no common revision, because older keys can only disappear. But this attempt's
+      // key may have been deleted meanwhile.
       phase = Phase.CONFIRM;
     }
   }
@@ -224,7 +233,8 @@ public final class Contender {
   }
 
   /**
-   * Gives up. Returns the transaction that removes the key, once, if that is this attempt's job.
+   * Gives up. The first call returns the transaction that removes the key, if this attempt is
+   * responsible for that.
    */
   public Optional<TxnRequest> leave() {
     long revision = writtenAt;

@@ -12,7 +12,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** The keys of locks and elections, and the requests that read and write them. */
+/**
+ * Builds the keys and requests of etcd's lock and election recipe. Each contender writes the key
+ * {@code NAME/LEASE}, with the lease id in hexadecimal, and the oldest such key holds the lock.
+ */
 public final class LockKeys {
   private LockKeys() {}
 
@@ -28,7 +31,10 @@ public final class LockKeys {
     return name.concat(ByteString.copyFromUtf8("/" + rest));
   }
 
-  /** Whether a key is named after its own lease. Some of etcd's clients write it in decimal. */
+  /**
+   * Returns whether a key is named after its own lease. Some of etcd's clients write the lease id
+   * in decimal.
+   */
   static boolean isContender(ByteString name, KeyValue kv) {
     long lease = kv.getLease();
     return lease != 0
@@ -36,7 +42,7 @@ public final class LockKeys {
             || kv.getKey().equals(below(name, Long.toString(lease))));
   }
 
-  /** The lock that a key contends for; empty for any other key. */
+  /** Returns the name of the lock that a key contends for, or empty for any other key. */
   public static Optional<ByteString> nameOf(KeyValue kv) {
     int slash = kv.getKey().size() - 1;
     while (slash >= 0 && kv.getKey().byteAt(slash) != '/') {
@@ -47,7 +53,10 @@ public final class LockKeys {
         : Optional.of(kv.getKey().substring(0, slash)).filter(name -> isContender(name, kv));
   }
 
-  /** Reads the keys below the name that begin like a number. They include all contenders. */
+  /**
+   * Returns a request for the keys under {@code NAME/} whose suffix begins like a number. These
+   * include all contenders.
+   */
   public static RangeRequest.Builder candidates(ByteString name) {
     return RangeRequest.newBuilder()
         .setKey(below(name, "-"))
@@ -55,7 +64,7 @@ public final class LockKeys {
         .setKeysOnly(true);
   }
 
-  /** The key that holds the lock, among the answer to {@link #candidates}. */
+  /** Returns the key that holds the lock, given the result of {@link #candidates}. */
   public static Optional<ByteString> holder(ByteString name, List<KeyValue> candidates) {
     return candidates.stream()
         .filter(kv -> isContender(name, kv))
@@ -63,7 +72,7 @@ public final class LockKeys {
         .map(KeyValue::getKey);
   }
 
-  /** Replaces the value if the key still has this create revision. */
+  /** Returns a transaction that replaces the value if the key still has this create revision. */
   public static TxnRequest.Builder proclaim(ByteString key, long createRevision, ByteString value) {
     PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setValue(value);
     return ifCreatedAt(key, createRevision)
@@ -83,7 +92,8 @@ public final class LockKeys {
   }
 
   /**
-   * @param revision 0 = there is no such key
+   * Returns a transaction conditional on the key's create revision, or on its absence if {@code
+   * revision} is 0.
    */
   public static TxnRequest.Builder ifCreatedAt(ByteString key, long revision) {
     return TxnRequest.newBuilder().addCompare(createdAt(key, revision));

@@ -1,6 +1,6 @@
 /**
- * The algorithm of locks and elections, without threads, clocks or sockets. The Java client and the
- * balancer's Lock and Election services both run it.
+ * Fair distributed locks and leader election by etcd's lease-based queue recipe, without threads,
+ * clocks or sockets. The Java client and the balancer's Lock and Election services both run it.
  *
  * <p>Each contender for the lock NAME writes the key {@code NAME/LEASE} with its lease, as etcd's
  * client libraries do. The oldest such key holds the lock, and its create revision is the fencing

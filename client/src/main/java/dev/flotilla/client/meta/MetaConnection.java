@@ -13,7 +13,9 @@ import java.security.SecureRandom;
 import java.util.Map;
 
 /**
- * Connections to the group {@code meta} and a copy of the layout, for a process without a router.
+ * A self-contained connection to the metadata group (the Raft group that stores the cluster's
+ * configuration), for a process that has no other router. It keeps a copy of the cluster's layout
+ * (the groups, their members and the owner of each slot).
  */
 public final class MetaConnection implements AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("meta-timer");
@@ -23,7 +25,10 @@ public final class MetaConnection implements AutoCloseable {
   private final MetaFollower follower;
 
   /**
-   * @param first the layout of the cluster file, with the group {@code meta}
+   * Connects and starts following the layout.
+   *
+   * @param first the layout from the cluster's configuration file, which must include the metadata
+   *     group
    */
   public MetaConnection(Layout first, Network network) {
     connections = new GrpcConnections(Map.of(), NodeClient.Options.of(first.clusterId()), network);
@@ -35,12 +40,12 @@ public final class MetaConnection implements AutoCloseable {
     follower = MetaLayout.follow(router, environment).orElseThrow();
   }
 
-  /** The newest known layout. Still available while {@code meta} is down. */
+  /** Returns the newest known layout, even while the metadata group is down. */
   public Layout layout() {
     return router.layout();
   }
 
-  /** Follows the layout, and sends requests to any group as a client. */
+  /** Returns a router that follows the layout and can send client requests to any group. */
   public Router router() {
     return router;
   }

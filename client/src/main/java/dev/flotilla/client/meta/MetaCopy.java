@@ -7,22 +7,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The keys with some prefix, as of one revision.
- *
- * @param entries by key
+ * An immutable copy, as of one revision, of the keys with some prefix in the metadata group (the
+ * Raft group that stores the cluster's configuration).
  */
 public record MetaCopy(long revision, SortedMap<String, Entry> entries) {
 
-  /**
-   * @param revision of the last write of the key
-   */
+  /** A value and the revision at which its key was last written. */
   public record Entry(ByteString value, long revision) {}
 
   public MetaCopy {
     entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
   }
 
-  /** The keys of a response, at the revision of its header. */
+  /** Creates a copy of the keys in a response, at the revision of its header. */
   public static MetaCopy of(RangeResponse keys) {
     SortedMap<String, Entry> entries = new TreeMap<>();
     keys.getKvsList()

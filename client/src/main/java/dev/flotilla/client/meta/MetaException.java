@@ -2,7 +2,10 @@ package dev.flotilla.client.meta;
 
 import dev.flotilla.client.routing.request.KvAnswer;
 
-/** The group {@code meta} gave no answer, or refused a request as invalid. */
+/**
+ * Thrown when the metadata group (the Raft group that stores the cluster's configuration) does not
+ * respond, or rejects a request as invalid.
+ */
 public final class MetaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -17,7 +20,7 @@ public final class MetaException extends RuntimeException {
     this.unknown = unknown;
   }
 
-  /** Whether the transaction may have been applied, or may still be. */
+  /** Returns whether the transaction may have been applied, or may still be. */
   public boolean isUnknown() {
     return unknown;
   }

@@ -29,8 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Keeps a local copy of the keys with a prefix: reads them once, then applies changes from the
- * history. Any replica can serve both, so this works without a quorum.
+ * Keeps a local copy of the keys with a prefix in the metadata group (the Raft group that stores
+ * the cluster's configuration), by reading them once and then applying changes from the history
+ * (list and watch). Any replica can serve both steps, so this works without a quorum.
  */
 public final class MetaFollower implements AutoCloseable {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -41,8 +42,8 @@ public final class MetaFollower implements AutoCloseable {
       new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
   /**
-   * After this timeout the poll is repeated, because the replica may be partitioned. Requests whose
-   * slot has moved wait for it.
+   * The timeout after which a long poll is repeated, because the replica may be partitioned. Until
+   * then, requests whose slot has migrated may be waiting for the new slot table.
    */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(2), null);
 
@@ -61,7 +62,9 @@ public final class MetaFollower implements AutoCloseable {
   // No lock needed: one request is in flight at a time, and only its callback uses these fields.
   private SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
 
-  /** At the first revision that the copy does not have; at 0 = there is no copy. */
+  /**
+   * The position of the first revision that the copy lacks, or of revision 0 if there is no copy.
+   */
   private Cursor cursor = new Cursor(0, 0, false);
 
   /** Whether the initial read may be stale. Toggled on each retry, in case there is no leader. */
@@ -190,7 +193,8 @@ public final class MetaFollower implements AutoCloseable {
                       }
                     }))
             .exceptionally(failure -> {
-              // The listener may have missed a copy, which no later change would bring again.
+              // The listener may have missed a copy, and no later change may come, so reread all
+              // keys.
               cursor = cursor.at(0);
               retry();
               return null;

@@ -17,14 +17,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's layout, stored in the group {@code meta}. It is initialised from the cluster file
- * at bootstrap and is authoritative from then on.
+ * Reads and writes the cluster's layout (the groups, their members and the owner of each slot) in
+ * the metadata group, {@code meta}. The stored layout is initialised from the configuration file at
+ * bootstrap and is authoritative from then on. Its keys are:
  *
  * <ul>
- *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and its epoch.
+ *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and the table's
+ *       epoch.
  *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. The group's leader updates its members.
  *       The key exists as long as the group does.
- *   <li>{@code layout/level}: a {@code ClusterLevel}. Absent in a cluster of release 0.1.
+ *   <li>{@code layout/level}: a {@code ClusterLevel} with the feature level (the cluster-wide
+ *       version that enables new formats). Absent in a cluster of release 0.1.
  * </ul>
  */
 public final class MetaLayout {
@@ -35,7 +38,7 @@ public final class MetaLayout {
 
   private MetaLayout() {}
 
-  /** Writes the first layout, unless there is one. */
+  /** Returns a transaction that writes the initial layout, unless a layout is already stored. */
   public static MetaTransaction begin(Layout layout) {
     ClusterLayout all = layout.toProto();
     MetaTransaction begin =
@@ -49,8 +52,8 @@ public final class MetaLayout {
   /**
    * Stores a group's membership, unless the same or a newer one is stored.
    *
-   * @return fails with a {@link MetaException} on a concurrent update, or before the initial layout
-   *     is stored; the caller should retry
+   * @return a future that fails with a {@link MetaException} on a concurrent update, or before the
+   *     initial layout is stored; the caller should retry
    */
   public static CompletableFuture<Void> change(MetaStore meta, int group, Members members) {
     String key = GROUPS + group;
@@ -81,9 +84,9 @@ public final class MetaLayout {
 
   /**
    * Keeps a router's layout up to date until the follower is closed. The router keeps its last
-   * layout while {@code meta} is unavailable.
+   * layout while the metadata group is unavailable.
    *
-   * @return empty when the cluster has no group {@code meta}
+   * @return empty when the cluster has no metadata group
    */
   public static Optional<MetaFollower> follow(Router router, RouterEnvironment environment) {
     return MetaStore.of(router.groups(), router, environment)
@@ -108,7 +111,9 @@ public final class MetaLayout {
     private final Router router;
     private final MetaLevel levels;
 
-    /** The table is large and changes less often than the keys beside it, so it is parsed once. */
+    /**
+     * The parsed slot table, cached because it is large and changes less often than the other keys.
+     */
     private @Nullable SlotTable slots;
 
     private long slotsRevision;

@@ -7,8 +7,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Reads the level from {@code meta} on demand, because a {@link MetaFollower} may be seconds
- * behind. Callers share one read, so refused requests are no load on {@code meta}.
+ * Reads the feature level (the cluster-wide version that enables new formats) from the metadata
+ * group on demand, because the copy of a {@link MetaFollower} may be seconds behind. Concurrent
+ * callers share one read, so requests that need a higher level do not overload that group.
  */
 final class MetaLevel implements LevelSource {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -21,14 +22,19 @@ final class MetaLevel implements LevelSource {
   private CompletableFuture<Void> refresh = CompletableFuture.allOf();
 
   /**
-   * @param read passes the stored level to the router, and says whether there is one
+   * Creates a source.
+   *
+   * @param read passes the stored level to the router, and completes with whether a level is stored
    */
   MetaLevel(Supplier<CompletableFuture<Boolean>> read, RouterEnvironment.Timer timer) {
     this.read = read;
     this.timer = timer;
   }
 
-  /** The router has a whole layout. If that has no level, the cluster is one of release 0.1. */
+  /**
+   * Marks the level as known, once the router has a complete copy of the routing metadata. If that
+   * has no level, the cluster is at release 0.1.
+   */
   void layoutLearned() {
     if (!known) {
       known = true;

@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Reads, writes and follows the keys of the group {@code meta}. Never blocks; futures fail with a
- * {@link MetaException}.
+ * Reads, writes and follows the keys of the metadata group (the Raft group that stores the
+ * cluster's configuration). Never blocks; futures fail with a {@link MetaException}.
  */
 public final class MetaStore {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -48,8 +48,7 @@ public final class MetaStore {
   }
 
   /**
-   * @param groups of the cluster
-   * @return empty when the cluster has no group {@code meta}
+   * Returns a store for the metadata group among the cluster's groups, or empty if there is none.
    */
   public static Optional<MetaStore> of(
       List<GroupView> groups, MvccService service, RouterEnvironment environment) {
@@ -59,7 +58,7 @@ public final class MetaStore {
         .map(meta -> new MetaStore(service, meta.id(), environment));
   }
 
-  /** Reads a key linearizably; empty when it is absent. */
+  /** Reads a key linearizably. The result is empty if the key is absent. */
   public CompletableFuture<Optional<MetaCopy.Entry>> get(String key) {
     RangeRequest range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
     return read(range)
@@ -130,7 +129,7 @@ public final class MetaStore {
   /**
    * Commits a transaction, at most once.
    *
-   * @return the new revision; empty when a condition did not hold, and nothing was written
+   * @return the new revision, or empty if a condition did not hold, and nothing was written
    */
   public CompletableFuture<OptionalLong> commit(MetaTransaction transaction) {
     return execute(Command.newBuilder().setTxn(transaction.toProto()))
@@ -153,7 +152,7 @@ public final class MetaStore {
         .thenApply(CommandResult::getRevision);
   }
 
-  /** The whole seconds that are left of a key's lease; 0 if the key is absent or has none. */
+  /** Reads the whole seconds left on a key's lease, or 0 if the key is absent or has no lease. */
   public CompletableFuture<Long> remainingLeaseSeconds(String key) {
     return read(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build())
         .thenCompose(found -> {
@@ -186,10 +185,10 @@ public final class MetaStore {
   }
 
   /**
-   * Keeps a copy of the keys that begin with a prefix until it is closed.
+   * Keeps a copy of the keys that begin with a prefix until the follower is closed.
    *
-   * @param onCopy receives the first copy as soon as one replica of {@code meta} answers, and a new
-   *     one after every change. Called by one thread at a time; must not block
+   * @param onCopy receives the first copy as soon as one replica responds, and a new one after
+   *     every change. Called by one thread at a time; must not block
    */
   public MetaFollower follow(String prefix, Consumer<MetaCopy> onCopy) {
     MetaFollower follower =

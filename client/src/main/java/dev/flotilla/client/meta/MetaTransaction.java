@@ -10,11 +10,15 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.range.KeyInterval;
 
-/** Writes that take effect together, and only if all conditions hold. At most 128 of each. */
+/**
+ * Builds an etcd-style transaction for the metadata group (the Raft group that stores the cluster's
+ * configuration). The writes take effect atomically, and only if all conditions hold. At most 128
+ * conditions and 128 writes are allowed.
+ */
 public final class MetaTransaction {
   private final TxnRequest.Builder txn = TxnRequest.newBuilder();
 
-  /** Requires that the key was last written at this revision; 0 = that it does not exist. */
+  /** Requires that the key was last written at this revision, or is absent if the revision is 0. */
   public MetaTransaction ifRevision(String key, long revision) {
     txn.addCompare(
         Compare.newBuilder()
@@ -24,7 +28,9 @@ public final class MetaTransaction {
     return this;
   }
 
-  /** Requires that no key with the prefix was written after this revision. Misses deletes. */
+  /**
+   * Requires that no key with the prefix was written after this revision. Deletes are not detected.
+   */
   public MetaTransaction ifNotWrittenAfter(String prefix, long revision) {
     ByteString start = ByteString.copyFromUtf8(prefix);
     txn.addCompare(

@@ -1,7 +1,7 @@
 /**
- * The control plane's keyspace: the group {@code meta}. Every change is a transaction with a
- * comparison. Every process follows the keys it needs and keeps a copy, so it keeps working while
- * {@code meta} is unavailable.
+ * The client of the cluster's metadata store: the etcd-style MVCC store in the metadata group,
+ * {@code meta}. Every change is a compare-and-swap transaction. Every process lists and then
+ * watches the keys it needs and keeps a copy, so it keeps working while that group is unavailable.
  *
  * <p>Internal: may change at any time. Public only for the balancer and the command line.
  */

@@ -14,8 +14,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each request that is made within a trace a span of its own. Other requests, such as the
- * renewals of a lease, begin no trace.
+ * Creates an OpenTelemetry span for each request that is made within a trace. Other requests, such
+ * as lease renewals, do not start a trace.
  *
  * {@snippet :
  * FlotillaClient client =
@@ -32,7 +32,7 @@ public final class OpenTelemetryTracer implements RequestTracer {
 
   private final Tracer tracer;
 
-  /** Null = that of the calling thread. */
+  /** The parent context, or null to use the calling thread's. */
   private final @Nullable Context parent;
 
   private OpenTelemetryTracer(Tracer tracer, @Nullable Context parent) {
@@ -40,7 +40,7 @@ public final class OpenTelemetryTracer implements RequestTracer {
     this.parent = parent;
   }
 
-  /** With OpenTelemetry's Java agent, pass {@code GlobalOpenTelemetry.get()}. */
+  /** Creates a tracer. With OpenTelemetry's Java agent, pass {@code GlobalOpenTelemetry.get()}. */
   public static RequestTracer of(OpenTelemetry openTelemetry) {
     return new OpenTelemetryTracer(openTelemetry.getTracer("dev.flotilla.client"), null);
   }

@@ -1,4 +1,4 @@
-/** Traces of the client's requests, for applications that have OpenTelemetry. */
+/** Distributed tracing of the client's requests, for applications that use OpenTelemetry. */
 @NullMarked
 package dev.flotilla.client.opentelemetry;
 

@@ -12,9 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The group that owns each slot, at one epoch. Immutable; a newer epoch replaces the whole table.
- * The ring computes the first table only. Later tables may differ from it, so the router uses this
- * table and never the ring.
+ * The mapping from slots to groups at one epoch (the table's version). Immutable; a newer epoch
+ * replaces the whole table. A consistent-hash ring computes only the first table. Later tables may
+ * differ from the ring, so the router always uses this table.
  */
 public final class SlotTable {
   private final long epoch;
@@ -41,6 +41,8 @@ public final class SlotTable {
   }
 
   /**
+   * Creates a table without a history of slot migrations.
+   *
    * @param owners the group id of each slot, from slot 0 on
    */
   public static SlotTable ofOwners(List<Integer> owners, long epoch) {
@@ -48,6 +50,8 @@ public final class SlotTable {
   }
 
   /**
+   * Decodes a table.
+   *
    * @throws IllegalArgumentException when the table does not cover all slots
    */
   public static SlotTable of(ClusterLayout layout) {
@@ -61,7 +65,7 @@ public final class SlotTable {
     return new SlotTable(epoch, owners.stream().mapToInt(Integer::intValue).toArray(), moved);
   }
 
-  /** A layout with only the fields of the table. */
+  /** Encodes the table as a {@link ClusterLayout} whose other fields are unset. */
   public ClusterLayout toProto() {
     return ClusterLayout.newBuilder()
         .setEpoch(epoch)
@@ -70,23 +74,28 @@ public final class SlotTable {
         .build();
   }
 
-  /** The groups that own slots, ascending. */
+  /** Returns the groups that own slots, in ascending order. */
   public List<Integer> groups() {
     return List.copyOf(slotCounts.keySet());
   }
 
-  /** The groups that have taken part in a move, removed ones too, by id. */
+  /**
+   * Returns the groups that have taken part in a slot migration, including removed groups, by id.
+   */
   public SortedMap<Integer, GroupEpoch> groupEpochs() {
     return Collections.unmodifiableSortedMap(groupEpochs);
   }
 
-  /** The epoch of the group's last move; 1 when it has taken part in none. */
+  /** Returns the epoch of the group's last slot migration, or 1 if there was none. */
   public long epochOf(int group) {
     GroupEpoch moved = groupEpochs.get(group);
     return moved == null ? 1 : moved.getEpoch();
   }
 
-  /** The group's log index at which it last froze slots that then left it; 0 = none left it. */
+  /**
+   * Returns the log index at which the group last froze (stopped writing to) slots that then
+   * migrated away, or 0 if no slot has left the group.
+   */
   public long frozenIndex(int group) {
     GroupEpoch moved = groupEpochs.get(group);
     return moved == null ? 0 : moved.getFrozenIndex();
@@ -96,7 +105,7 @@ public final class SlotTable {
     return Arrays.stream(owners).boxed().toList();
   }
 
-  /** Grows with every change of the table; 1 or more. */
+  /** Returns the table's version, which is at least 1 and grows with every change. */
   public long epoch() {
     return epoch;
   }
@@ -105,7 +114,7 @@ public final class SlotTable {
     return owners[slot];
   }
 
-  /** The slots of a group as the fewest half-open ranges, ascending. */
+  /** Returns the slots of a group as the fewest half-open ranges, in ascending order. */
   public List<SlotRange> ranges(int group) {
     List<SlotRange> ranges = new ArrayList<>();
     int from = -1;

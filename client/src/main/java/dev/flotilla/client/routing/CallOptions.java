@@ -8,9 +8,12 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * @param timeoutNanos 0 = the router's default, which is also the maximum
- * @param identity null = only the router's own retries are exactly-once
- * @param persistence decides about retries, beside the timeout
+ * The options of one call to a router.
+ *
+ * @param timeoutNanos the timeout, or 0 for the router's default, which is also the maximum
+ * @param identity the caller's identity for deduplication, or null if only the router's internal
+ *     retries need to be exactly-once
+ * @param persistence the caller's retry policy, which applies in addition to the timeout
  */
 public record CallOptions(
     long timeoutNanos, @Nullable CallerIdentity identity, Persistence persistence) {
@@ -24,17 +27,17 @@ public record CallOptions(
   }
 
   /**
-   * The options for another request of the same call, which must end by the same deadline.
+   * Returns the options for another request of the same call. Their timeout is the time left until
+   * the call's deadline, and at least 1 ns.
    *
-   * @param elapsedNanos since the call began
-   * @return with the time left, at least 1 ns
+   * @param elapsedNanos the time since the call began
    */
   public CallOptions after(long elapsedNanos) {
     long callNanos = timeoutNanos == 0 ? MAX_CALL_NANOS : timeoutNanos;
     return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity, persistence);
   }
 
-  /** The options for one of several requests, which take consecutive numbers. */
+  /** Returns the options for one of several requests that use consecutive sequence numbers. */
   public CallOptions numbered(int offset) {
     return identity == null
         ? this
@@ -42,13 +45,13 @@ public record CallOptions(
   }
 
   /**
-   * A caller's own client id and command number. They make the caller's retries exactly-once,
-   * through any balancer.
+   * A client id and sequence number, which make the caller's retries exactly-once, through any
+   * balancer.
    *
    * @param seq 1 or more; a new number for each command, the same for its retries
-   * @param ackedBelow the caller has the answers of all its commands below this number and never
-   *     sends them again; 0 = unknown. The router does not guess it: a guess that is too high makes
-   *     the retry of an old command {@code SESSION_EXPIRED}.
+   * @param ackedBelow the number below which the caller has all responses and will not retry; 0 if
+   *     unknown. The router does not guess it: a guess that is too high makes the retry of an old
+   *     command fail with {@code SESSION_EXPIRED}.
    */
   public record CallerIdentity(long clientHigh, long clientLow, long seq, long ackedBelow) {
 
@@ -60,8 +63,8 @@ public record CallOptions(
     }
 
     /**
-     * The identity of a named client: the first 128 bits of the SHA-256 of the name's UTF-8 bytes.
-     * All balancers must compute the same id, so this is a fixed format.
+     * Returns the identity of a named client: the first 128 bits of the SHA-256 of the name's UTF-8
+     * bytes. All balancers must compute the same id, so this is a fixed format.
      */
     public static CallerIdentity of(String clientName, long seq, long ackedBelow) {
       ByteBuffer digest = ByteBuffer.wrap(sha256(clientName.getBytes(StandardCharsets.UTF_8)));

@@ -2,16 +2,18 @@ package dev.flotilla.client.routing;
 
 import java.util.Locale;
 
-/** The state machine of a group. */
+/** The kind of state machine that a Raft group runs. */
 public enum GroupKind {
-  /** Keys spread over groups by slot. */
+  /** A shard of the key-value store, whose keys are spread over groups by slot. */
   KV,
-  /** One ordered keyspace with history, whole in this group. Owns no slots. */
+  /**
+   * An ordered, etcd-compatible store with history, held entirely by one group that owns no slots.
+   */
   MVCC;
 
   private final String text = name().toLowerCase(Locale.ROOT);
 
-  /** The name used in configuration and responses. */
+  /** Returns the name used in configuration and responses. */
   public String text() {
     return text;
   }

@@ -5,12 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a group, from the configuration and then from its nodes.
+ * A router's view of a Raft group, taken first from the configuration and then from the group's
+ * nodes.
  *
- * @param leader null = unknown
- * @param term the newest known, 0 = none
- * @param slots how many it owns
- * @param members ascending by id
+ * @param leader the leader, or null if it is unknown
+ * @param term the newest known term, or 0 if none is known
+ * @param slots the number of slots that the group owns
+ * @param members the members in ascending order of node id
  */
 public record GroupView(
     int id,
@@ -25,10 +26,13 @@ public record GroupView(
     members = members.stream().sorted(Comparator.comparingInt(Member::node)).toList();
   }
 
-  /** The name of the control-plane group, of the kind {@code MVCC}. It holds no user data. */
+  /**
+   * The name of the metadata group, which is of the kind {@code MVCC} and stores the cluster's
+   * configuration but no user data.
+   */
   public static final String META = "meta";
 
-  /** Whether this is the control plane's own group. */
+  /** Returns whether this is the metadata group. */
   public boolean isMeta() {
     return isMeta(name, kind);
   }
@@ -37,7 +41,7 @@ public record GroupView(
     return kind == GroupKind.MVCC && name.equals(META);
   }
 
-  /** A group known from configuration only. */
+  /** Creates the view of a group that is known only from the configuration. */
   public GroupView(int id, String name, GroupKind kind, List<Member> members) {
     this(id, name, kind, null, 0, 0, members);
   }
@@ -45,6 +49,8 @@ public record GroupView(
   public record Leader(int node, long term) {}
 
   /**
+   * A node that has a replica of the group.
+   *
    * @param address {@code host:port} of the node's gRPC server
    * @param voter false for a learner
    */

@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The layout of a cluster at one moment: its groups, their members, and the owner of each slot.
- * {@link LiveLayout} has the newest.
+ * The topology of a cluster at one moment: its groups, their members, and the owner of each slot.
+ * {@link LiveLayout} provides the newest layout.
  *
- * @param groups ascending by id
- * @param level see {@link Levels}. It decides what may be sent, never how a command is applied
- * @param movesAllowed whether slots may move, so that nodes refuse clients that cannot follow
+ * @param groups the groups in ascending order of id
+ * @param level the feature level (the cluster-wide version that enables new formats); see {@link
+ *     Levels}. It decides what may be sent, never how a command is applied
+ * @param movesAllowed whether slots may migrate, in which case nodes reject clients that do not
+ *     support migrations
  */
 public record Layout(
     String clusterId, SlotTable slots, List<GroupView> groups, int level, boolean movesAllowed) {
@@ -26,12 +28,14 @@ public record Layout(
     groups = groups.stream().sorted(Comparator.comparingInt(GroupView::id)).toList();
   }
 
-  /** The layout of a cluster whose level is not known. */
+  /** Creates the layout of a cluster whose feature level is unknown. */
   public Layout(String clusterId, SlotTable slots, List<GroupView> groups) {
     this(clusterId, slots, groups, Levels.V0_1, false);
   }
 
   /**
+   * Decodes a layout.
+   *
    * @throws IllegalArgumentException when the table does not cover all slots
    */
   public static Layout of(ClusterLayout layout) {
@@ -43,7 +47,7 @@ public record Layout(
         layout.getLevel().getMovesAllowed());
   }
 
-  /** A stored or transmitted group, without the members whose address is unknown. */
+  /** Decodes a group, omitting the members whose address is unknown. */
   public static GroupView view(GroupLayout group) {
     return new GroupView(
         group.getId(),
@@ -67,7 +71,10 @@ public record Layout(
     return Optional.empty();
   }
 
-  /** The ids of the groups for sharded keys, ascending, including those without slots. */
+  /**
+   * Returns the ids of the groups for sharded keys, in ascending order, including those without
+   * slots.
+   */
   public List<Integer> kvGroups() {
     return groups.stream()
         .filter(group -> group.kind() == GroupKind.KV)
@@ -103,7 +110,7 @@ public record Layout(
     return layout.build();
   }
 
-  /** The gRPC addresses of all nodes that have a replica. */
+  /** Returns the gRPC addresses of all nodes that have a replica. */
   public List<String> memberAddresses() {
     return groups().stream()
         .flatMap(group -> group.members().stream())

@@ -2,7 +2,10 @@ package dev.flotilla.client.routing;
 
 import java.util.function.Consumer;
 
-/** The newest known layout of a cluster whose groups and slots change. Thread-safe. */
+/**
+ * Provides a cluster's newest known layout (the groups, their members and the owner of each slot),
+ * and notifies listeners of changes. Thread-safe.
+ */
 public interface LiveLayout {
   Layout layout();
 

@@ -6,11 +6,11 @@ import dev.flotilla.proto.client.v1.Reply;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The channels to all nodes. */
+/** The router's transport: a request channel to each node. */
 public interface NodeConnections extends AutoCloseable {
   /**
-   * The channel to a node, whether or not the node is reachable. The channel of an unknown or
-   * removed node refuses all requests.
+   * Returns the channel to a node, whether or not the node is reachable. The channel of an unknown
+   * or removed node refuses all requests.
    */
   NodeChannel to(int node);
 
@@ -32,15 +32,18 @@ public interface NodeConnections extends AutoCloseable {
   /**
    * A channel to one node. Thread-safe, never blocks.
    *
-   * <p>Each call is answered exactly once, by the deadline or shortly after, with an outcome. When
-   * the node gives none, the channel does: {@code NOT_APPLIED} only if the request certainly has no
-   * effect. The callback may run on any thread, including the calling one.
+   * <p>Each call is answered exactly once, by the deadline or shortly after, with an outcome. If
+   * the node does not reply, the channel creates the reply, which is {@code NOT_APPLIED} only if
+   * the request certainly has no effect. The callback may run on any thread, including the calling
+   * one.
    */
   interface NodeChannel {
     void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply);
 
     /**
-     * @param minIndex for stale queries: the replica answers once it has applied this log index
+     * Sends a query.
+     *
+     * @param minIndex the log index that a replica must have applied before it serves a stale query
      */
     void query(
         int group,
@@ -51,8 +54,9 @@ public interface NodeConnections extends AutoCloseable {
         Consumer<Reply> onReply);
 
     /**
-     * The shortest recent round trip to the node, without any work there; 0 = unknown. Asking may
-     * make the channel measure it, so ask only for work that is at hand.
+     * Returns the shortest recent round-trip time to the node, excluding processing, or 0 if it is
+     * unknown. A call may trigger a measurement, so call this only when there is work that needs
+     * the value.
      */
     default long roundTripNanos() {
       return 0;

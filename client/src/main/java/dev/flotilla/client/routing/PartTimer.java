@@ -1,8 +1,9 @@
 package dev.flotilla.client.routing;
 
 /**
- * Divides the time of an operation, or of a batch of them, into parts. Each instant belongs to one
- * part, also while several groups are asked at once. Thread-safe.
+ * Breaks the latency of an operation or a batch down into phases. Each instant belongs to exactly
+ * one phase, even while several groups are queried concurrently. It implements {@link Persistence}
+ * to receive the router's reports of waits and retries. Thread-safe.
  */
 public final class PartTimer implements Persistence {
   private static final int PARTS = TimePart.values().length;
@@ -18,7 +19,7 @@ public final class PartTimer implements Persistence {
     this.sinceNanos = nowNanos;
   }
 
-  /** For a piece of a batch, which goes on by itself. */
+  /** Returns a copy, for operations that leave their batch and continue independently. */
   public synchronized PartTimer copy() {
     PartTimer copy = new PartTimer(current, sinceNanos);
     System.arraycopy(nanos, 0, copy.nanos, 0, PARTS);
@@ -27,7 +28,7 @@ public final class PartTimer implements Persistence {
     return copy;
   }
 
-  /** The time from now on belongs to this part. */
+  /** Attributes the time from now on to the given phase. */
   public synchronized void enter(TimePart next, long nowNanos) {
     charge(current, nowNanos);
     current = next;
@@ -41,7 +42,7 @@ public final class PartTimer implements Persistence {
   }
 
   /**
-   * @param forGroup 0 = none in particular
+   * Records the group that the operation is waiting for. An id of 0 leaves the record unchanged.
    */
   public synchronized void waitsFor(int forGroup) {
     group = forGroup == 0 ? group : forGroup;
@@ -59,7 +60,7 @@ public final class PartTimer implements Persistence {
     }
   }
 
-  /** The time of each part until then, by its ordinal. */
+  /** Returns the time spent in each phase until {@code endNanos}, indexed by ordinal. */
   public synchronized long[] nanosUntil(long endNanos) {
     long[] all = nanos.clone();
     all[current.ordinal()] += Math.max(0, endNanos - sinceNanos);
@@ -70,7 +71,7 @@ public final class PartTimer implements Persistence {
     return restarts;
   }
 
-  /** The group that it has last waited for; 0 = none. */
+  /** Returns the group that the operation last waited for, or 0 if there is none. */
   public synchronized int group() {
     return group;
   }

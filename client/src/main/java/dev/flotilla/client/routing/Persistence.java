@@ -3,38 +3,43 @@ package dev.flotilla.client.routing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a caller end a call before its deadline, or keep it beyond. The router asks on any thread,
- * so the methods must be quick and thread-safe.
+ * Lets a caller stop a call's retries before the deadline or continue them beyond it, and observe
+ * the call's waits and retries. The router calls the methods on any thread, so they must be fast
+ * and thread-safe.
  */
 public interface Persistence {
   Persistence UNTIL_DEADLINE = new Persistence() {};
 
   /**
-   * Asked before each attempt that follows a failed one, or a wait for a leader or a lock.
+   * Returns whether to make another attempt after a failed one, or after a wait for a leader or a
+   * lock. Returning false ends the call.
    *
    * @param inDoubt whether an earlier attempt may have taken effect
-   * @return false ends the call
    */
   default boolean mayRepeat(boolean inDoubt) {
     return true;
   }
 
-  /** Asked when a transaction would end with an unknown outcome. True gives it its time anew. */
+  /**
+   * Returns whether to restart the timeout of a transaction that would otherwise end with an
+   * unknown outcome.
+   */
   default boolean awaitsOutcome() {
     return false;
   }
 
   /**
-   * Told what the call has waited for. It may be told of the same time again, as the wait goes on.
+   * Reports an interval that the call spent waiting. As a wait continues, the same time may be
+   * reported again.
    *
-   * @param group 0 = none in particular
+   * @param group the group that was awaited, or 0 if there is no particular one
    */
   default void waited(TimePart part, int group, long fromNanos, long toNanos) {}
 
-  /** Told of each attempt after the first. */
+  /** Called for each attempt after the first. */
   default void beganAgain() {}
 
-  /** The span under which a balancer should trace the call; null = none. */
+  /** Returns the span under which a balancer should trace the call, or null if there is none. */
   default @Nullable TraceParent traceParent() {
     return null;
   }

@@ -5,15 +5,16 @@ import dev.flotilla.proto.task.Tasks;
 import java.util.random.RandomGenerator;
 
 /**
- * Time, timers and randomness of the router.
+ * The router's clock, timer and source of randomness, which are injected so that a simulation can
+ * replace them.
  *
- * @param random for client ids and jitter; must be unpredictable, and thread-safe if several
+ * @param random generates client ids and jitter; must be unpredictable, and thread-safe if several
  *     threads call the router
  */
 public record RouterEnvironment(Ticker ticker, Timer timer, RandomGenerator random) {
 
   public interface Ticker {
-    /** Monotonic, from an arbitrary origin. */
+    /** Returns monotonic time from an arbitrary origin. */
     long nanoTime();
   }
 
@@ -21,7 +22,7 @@ public record RouterEnvironment(Ticker ticker, Timer timer, RandomGenerator rand
     /** Runs {@code task} once after the delay, unless cancelled before. */
     Cancellable after(long delayNanos, Runnable task);
 
-    /** Where work that repeats on this timer reports its failures. */
+    /** Returns the registry to which periodic tasks on this timer report their failures. */
     default Tasks tasks() {
       return Tasks.STRICT;
     }
@@ -32,7 +33,9 @@ public record RouterEnvironment(Ticker ticker, Timer timer, RandomGenerator rand
     void cancel();
   }
 
-  /** For work that repeats on the timer; see {@link Tasks#named}. */
+  /**
+   * Returns a named wrapper that reports the failures of periodic work; see {@link Tasks#named}.
+   */
   public PeriodicTask task(String name) {
     return timer.tasks().named(name);
   }

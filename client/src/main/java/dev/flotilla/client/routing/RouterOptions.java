@@ -5,10 +5,11 @@ import java.time.Duration;
 /**
  * The router's limits.
  *
- * @param defaultTimeout also the longest timeout allowed
- * @param maxInFlightPerGroup more requests to one group are refused at once, so that a group
- *     without a leader does not exhaust the balancer
- * @param retryReserve additional retries allowed in a burst
+ * @param defaultTimeout the default timeout, which is also the longest allowed
+ * @param maxInFlightPerGroup the limit beyond which requests to a group are rejected immediately,
+ *     so that a group without a leader does not exhaust the balancer
+ * @param retryReserve the capacity of the retry budget's token bucket, which bounds a burst of
+ *     retries
  */
 public record RouterOptions(
     Duration defaultTimeout, int maxInFlightPerGroup, int maxAttempts, int retryReserve) {

@@ -3,15 +3,18 @@ package dev.flotilla.client.routing;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the spans of the client and of a balancer have in common. No key or value is among it. */
+/**
+ * Builds the tracing attributes that the spans of clients and balancers share. They never include a
+ * user's keys or values.
+ */
 public final class SpanAttributes {
   private SpanAttributes() {}
 
   /**
-   * Returns a map to which the caller may add strings, longs and doubles.
+   * Returns the attributes in a map to which the caller may add strings, longs and doubles.
    *
-   * @param nanos where its time went; empty = not known
-   * @param restarts how often it began again
+   * @param nanos the time spent in each phase of the operation, or an empty map if it is unknown
+   * @param restarts the number of retries
    */
   public static Map<String, Object> of(String operation, Map<TimePart, Long> nanos, int restarts) {
     Map<String, Object> attributes = new TreeMap<>();

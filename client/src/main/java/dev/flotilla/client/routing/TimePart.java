@@ -2,23 +2,23 @@ package dev.flotilla.client.routing;
 
 import java.util.Locale;
 
-/** What an operation spends time on. */
+/** The phases into which an operation's latency is broken down. */
 public enum TimePart {
-  /** Behind other commands of its keys or its connection, or for room in a group. */
+  /** Waiting behind other commands on the same keys or connection, or for capacity in a group. */
   QUEUED,
   READING,
   COMPUTING,
-  /** For a key that a transaction has locked, or that others keep changing. */
+  /** Waiting for a key that a transaction has locked, or that other writers keep changing. */
   LOCK,
-  /** For its group to have a leader. */
+  /** Waiting for the group to have a leader. */
   LEADER,
-  /** For its slot to arrive in another group. */
+  /** Waiting for the key's slot to finish migrating to another group. */
   MOVE,
   COMMITTING;
 
   private final String text = name().toLowerCase(Locale.ROOT);
 
-  /** The name in JSON and metrics. */
+  /** Returns the name in JSON and metrics. */
   public String text() {
     return text;
   }

@@ -3,18 +3,23 @@ package dev.flotilla.client.routing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of W3C Trace Context, as a caller sent them. Only who makes a span reads them.
+ * The headers of W3C Trace Context, as a caller sent them. They are parsed only when a span is
+ * created.
  *
- * @param state empty = none
+ * @param state the {@code tracestate} header, or an empty string if there is none
  */
 public record TraceParent(String parent, String state) {
   public static final String PARENT_HEADER = "traceparent";
   public static final String STATE_HEADER = "tracestate";
 
-  /** What the standard asks everybody to pass on, at least. */
+  /**
+   * The maximum header length, which is the minimum that the standard asks vendors to propagate.
+   */
   private static final int MAX_CHARS = 512;
 
-  /** Null if there is no parent. A header that is too long counts as absent. */
+  /**
+   * Returns the headers, or null if there is no parent. A header that is too long counts as absent.
+   */
   public static @Nullable TraceParent of(
       @Nullable CharSequence parent, @Nullable CharSequence state) {
     if (parent == null || parent.isEmpty() || parent.length() > MAX_CHARS) {
@@ -24,7 +29,7 @@ public record TraceParent(String parent, String state) {
         parent.toString(), state == null || state.length() > MAX_CHARS ? "" : state.toString());
   }
 
-  /** Null for any other name. */
+  /** Returns the value of {@code traceparent} or {@code tracestate}, or null for any other name. */
   public @Nullable String header(String name) {
     return name.equals(PARENT_HEADER) ? parent : name.equals(STATE_HEADER) ? state : null;
   }

@@ -15,10 +15,13 @@ import java.util.stream.Stream;
 public record WatchPosition(SortedMap<Integer, Long> entries) {
   private static final int MAX_GROUPS = 4_096;
 
-  /** Matched entry by entry: a repeated group in a pattern takes stack for each repetition. */
+  /**
+   * The pattern of one entry. Entries are matched separately, because a repeated group in a regular
+   * expression uses stack space for each repetition.
+   */
   private static final Pattern ENTRY = Pattern.compile("[0-9]{1,9}:[0-9]{1,18}");
 
-  /** Empty when the text is not a valid position. */
+  /** Parses the text form, or returns empty if it is invalid. */
   public static Optional<WatchPosition> parse(String text) {
     String[] parts = text.split(",", MAX_GROUPS);
     if (!Stream.of(parts).allMatch(ENTRY.asMatchPredicate())) {
@@ -33,7 +36,7 @@ public record WatchPosition(SortedMap<Integer, Long> entries) {
     return Optional.of(new WatchPosition(entries));
   }
 
-  /** Whether a watch at this position has delivered all changes before the other one. */
+  /** Returns whether a watch at this position has delivered all changes before the other one. */
   public boolean hasReached(WatchPosition other) {
     return other.entries.entrySet().stream()
         .allMatch(entry -> entries.getOrDefault(entry.getKey(), 0L) >= entry.getValue());

@@ -1,12 +1,12 @@
 /**
- * Routing of requests: from key to slot, group, leader and node, with retries. Time, timers,
- * randomness and connections come through constructors, so that the simulator runs this code
- * unchanged. Nothing here blocks.
+ * Client-side request routing: from key to slot, group, leader and node, with retries. Time,
+ * timers, randomness and connections are injected, so that the deterministic simulator runs this
+ * code unchanged. Nothing here blocks.
  *
- * <p>This package has what all parts share: the layout, the options and the environment. {@code
- * request} says what can be asked, {@code leader} whom to ask, and {@code call} sends one request
- * until it has an answer. {@code scan} walks over all groups through any service of {@code
- * request}.
+ * <p>This package has the shared types: the layout (the groups, their members and the owner of each
+ * slot), the options and the environment. The subpackage {@code request} defines requests and
+ * services, {@code leader} tracks and finds leaders, {@code call} sends and retries one request,
+ * and {@code scan} iterates over all groups through any of those services.
  *
  * <p>Internal: may change at any time. Public only for the balancer, the command line and the
  * simulator.

@@ -37,6 +37,8 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
   }
 
   /**
+   * Creates a provider with a custom clock.
+   *
    * @param clock used to compute the time left until {@code lockAtLeastUntil}
    */
   public FlotillaLockProvider(FlotillaClient client, InstantSource clock) {
@@ -44,7 +46,8 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
   }
 
   /**
-   * @param prefix of the keys instead of {@code shedlock/}, for a user who may write only some keys
+   * Creates a provider with a key prefix other than {@code shedlock/}, for a user who may write
+   * only some keys.
    */
   public FlotillaLockProvider(FlotillaClient client, String prefix) {
     this(client, prefix, InstantSource.system());

@@ -1,5 +1,5 @@
 /**
- * Locks for ShedLock, which runs a scheduled task on one of many servers.
+ * Distributed locks with a TTL for ShedLock, which runs a scheduled task on one of many servers.
  *
  * <p>This package is public: programs that use it keep working in later releases.
  */

@@ -1,30 +1,37 @@
 package dev.flotilla.client.routing.cache;
 
-/** Receives the events of a cache, for metrics. Called on its loop; must be fast. */
+/**
+ * Receives metrics events from a balancer's read cache, which is validated by a roll call (the
+ * balancer's ReadIndex-style quorum check, which confirms the leader and returns the invalidated
+ * keys). The methods are called on the cache's event loop and must be fast.
+ */
 public interface CacheEvents {
   CacheEvents NONE = new CacheEvents() {};
 
-  /** A majority has confirmed a group's leader for so many reads. */
+  /** Records that a majority confirmed a group's leader for the given number of reads. */
   default void confirmed(int reads) {}
 
-  /** So many keys were answered by records that the cache had before their reads arrived. */
+  /** Records keys served from records that were cached before their reads arrived. */
   default void hit(int keys) {}
 
-  /** So many keys were answered by records that a roll call had to fetch. */
+  /** Records keys served from records that a roll call had to fetch. */
   default void fetched(int keys) {}
 
-  /** So many keys were left to an ordinary read. */
+  /** Records keys that fell back to an ordinary read at the leader. */
   default void passedOn(int keys) {}
 
-  /** So many keys were answered without waiting for a roll call. */
+  /** Records keys served as stale reads, without waiting for a roll call. */
   default void answeredStale(int keys) {}
 
-  /** A write runs on a record that only its commit will check. */
+  /** Records that a write used a cached record speculatively, to be validated by its commit. */
   default void guessed() {}
 
-  /** All records of a group were dropped, because its leader did not know the cursor. */
+  /**
+   * Records that all of a group's records were dropped, because its leader did not recognise the
+   * cache's position in the invalidation log.
+   */
   default void emptied() {}
 
-  /** The cache has taken so many more bytes of the heap. */
+  /** Records that the cache's heap usage grew by the given number of bytes. */
   default void grown(long bytes) {}
 }

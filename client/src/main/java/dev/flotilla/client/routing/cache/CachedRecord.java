@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.ValueType;
 
 /**
- * A key as its group stores it, without its parts.
+ * A cached copy of a key's stored record, without its parts (sub-records, such as the pages of a
+ * collection's B+tree).
  *
- * @param changeRevision 0 = the key is absent
- * @param expiresAtMillis on the group's clock; 0 = never
- * @param mayHaveParts false only if it certainly has none
+ * @param changeRevision the revision of the last change to the value or expiry, or 0 if the key is
+ *     absent
+ * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
+ * @param mayHaveParts false only if the key certainly has no parts
  */
 public record CachedRecord(
     ValueType type,

@@ -12,19 +12,28 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's records in the cache, and the position of its leader's journal at which they hold.
+ * A single group's records in a balancer's read cache, and the position in the leader's
+ * invalidation log ("journal" on the wire) up to which they are current. The position advances with
+ * each roll call (the balancer's ReadIndex-style quorum check, which confirms the leader and
+ * returns the invalidated keys). A fill number identifies a leader's response, and is stored with
+ * the records that the response brought.
  */
 final class GroupCache {
   record Cursor(long journalStamp, long position) {}
 
-  /** What an answer is to the cache, which other rounds may have advanced since it was asked. */
+  /**
+   * How a response relates to the cache, which other roll calls may have advanced since the request
+   * was sent.
+   */
   enum Fit {
     CONTINUES,
-    /** Its cursor was unknown, so all records are dropped. */
+    /** The leader did not recognise the cursor, so all records are dropped. */
     BEGINS_ANEW,
-    /** The cache is further in the same journal. The answer's records may have changed since. */
+    /**
+     * The cache is further ahead in the same log. The response's records may have changed since.
+     */
     OVERTAKEN,
-    /** It cannot be told whether it is older than the cache, so it counts for nothing. */
+    /** The response cannot be ordered relative to the cache, so it is ignored. */
     OUTDATED
   }
 
@@ -34,20 +43,20 @@ final class GroupCache {
   private final RecordCache cache;
   private final CacheEvents events;
 
-  /** Of the last answer; null before the first. */
+  /** The leadership reported by the last response, or null before the first. */
   private @Nullable Leadership leadership;
 
   private long term;
   private long journal;
   private long position;
 
-  /** Records with a lower stamp were stored before the cursor was lost. */
+  /** The lowest valid fill number. Records with a lower one were stored before the last reset. */
   private long minStamp;
 
   private long groupMillis;
   private boolean hasClaims;
 
-  /** When the roll call left that has told this time. */
+  /** The time at which the roll call that reported {@link #groupMillis} was sent. */
   private long askedNanos;
 
   GroupCache(int group, RecordCache cache, CacheEvents events) {
@@ -65,21 +74,27 @@ final class GroupCache {
     return term;
   }
 
-  /** The leader's time, as it has last told it. */
+  /** Returns the leader's clock, as last reported. */
   long groupMillis() {
     return groupMillis;
   }
 
-  /** The leader's time now, or a little more. */
+  /** Returns an upper estimate of the leader's current clock. */
   long latestMillis(long nowNanos) {
     return groupMillis + 1 + TimeUnit.NANOSECONDS.toMillis(nowNanos - askedNanos);
   }
 
-  /** Whether the last answer is to a roll call that left after this time. */
+  /**
+   * Returns whether the last response belongs to a roll call that was sent after the given time.
+   */
   boolean wasAskedAfter(long nanos) {
     return leadership != null && askedNanos - nanos > 0;
   }
 
+  /**
+   * Returns whether the leader last reported any reservations (advisory holds on contended keys,
+   * "claims" on the wire).
+   */
   boolean hasClaims() {
     return hasClaims;
   }
@@ -91,20 +106,23 @@ final class GroupCache {
         askedNanos);
   }
 
-  /** The place that {@link #cursor} names now. */
+  /** Returns the position that a request built now would carry. */
   Cursor place() {
     return new Cursor(minStamp, position);
   }
 
-  /** It changes whenever the records are dropped for an unknown cursor. */
+  /**
+   * Returns a number that changes whenever the records are dropped because of an unknown cursor.
+   */
   long journalStamp() {
     return minStamp;
   }
 
   /**
-   * Takes the answer to a request that was sent at this place.
+   * Applies a leader's response.
    *
-   * @param stamp higher than that of any record
+   * @param asked the cursor that the request carried
+   * @param stamp the response's fill number, higher than that of any record
    */
   Fit advance(Cursor asked, Reply reply, JournalPage page, long stamp, long sentNanos) {
     boolean continues =
@@ -115,7 +133,8 @@ final class GroupCache {
       return Fit.OUTDATED;
     }
     if (continues) {
-      // Each position has one change, and other rounds have brought the first ones.
+      // Each log position has one change. Skip those that overlapping roll calls have already
+      // applied.
       for (long i = position - asked.position; i < page.getChangedHashesCount(); i++) {
         dropChanged(page.getChangedHashes((int) i), page.getChangedRevisions((int) i));
       }
@@ -140,7 +159,10 @@ final class GroupCache {
     return continues ? Fit.CONTINUES : Fit.BEGINS_ANEW;
   }
 
-  /** A guess outlasts the commit that has made it, and earlier ones. */
+  /**
+   * Invalidates a changed record. A speculative record (the result of this balancer's own commit)
+   * survives the invalidations caused by that commit and earlier ones.
+   */
   private void dropChanged(long hash, long changeRevision) {
     long address = cache.find(hash);
     if (address == RecordCache.NONE) {
@@ -153,7 +175,10 @@ final class GroupCache {
     }
   }
 
-  /** Stores a record of the answer that it has just taken. False if the leader has left it out. */
+  /**
+   * Stores a record of the response that was just applied. Returns false if the leader omitted the
+   * record.
+   */
   boolean fill(ByteString key, JournalRecord given, long stamp) {
     long hash = KeyHash.of(key);
     CachedRecord record =
@@ -175,7 +200,8 @@ final class GroupCache {
         standing == RecordCache.Standing.GUESS
             && record.isPresent()
             && cache.changeRevision(address) > record.changeRevision();
-    // A record that is there already keeps its stamp, which a read of several groups may need.
+    // An already cached record keeps its fill number, because a read of several groups may use only
+    // records that were cached before it began.
     if (standing != RecordCache.Standing.FILLED && !isOvertaken) {
       cache.put(hash, key, group, stamp, RecordCache.Standing.FILLED, record);
     }
@@ -192,12 +218,15 @@ final class GroupCache {
         given.getHasParts());
   }
 
-  /** The address of the key's record of any standing, or {@link RecordCache#NONE}. */
+  /**
+   * Returns the address of the key's record, whether or not it may serve reads, or {@link
+   * RecordCache#NONE}.
+   */
   long find(long hash, ByteString key) {
     return cache.find(hash, key, group, minStamp);
   }
 
-  /** The same for a record that may answer a read. */
+  /** Like {@link #find}, but only for a record that may serve a read. */
   long findFilled(long hash, ByteString key) {
     long address = find(hash, key);
     return address != RecordCache.NONE && cache.standing(address) == RecordCache.Standing.FILLED

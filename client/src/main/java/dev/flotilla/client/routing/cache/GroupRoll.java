@@ -20,30 +20,41 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the roll of one group, and answers the reads that wait for it. Within a data centre it has
- * one round at a time. Rounds that ask a distant node overlap, or each read would wait for two.
+ * Runs the rounds of one group's roll call (the balancer's ReadIndex-style quorum check, which
+ * confirms the leader and returns the invalidated keys), and serves the waiting reads from the
+ * cache. Within a data centre only one round runs at a time. Rounds that involve a distant node
+ * (one at another site) are pipelined, or each read would wait for two. "Journal" is the wire name
+ * of the leader's invalidation log, and a fill number identifies the response that brought a cached
+ * record.
  */
 final class GroupRoll {
   private static final int TIMEOUT_MILLIS = 1_000;
 
-  /** Then the other voters are asked too. */
+  /** The delay after which a round hedges by querying the remaining voters too. */
   private static final long HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Then reads take the ordinary path, which finds a new leader. Both grow with the round trip. */
+  /**
+   * The delay after which a round counts as stalled, and reads fall back to the ordinary path,
+   * which finds a new leader. Like the hedging delay, it grows with the round-trip time.
+   */
   private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final int ROUND_TRIPS = 3;
 
   /**
-   * Overlapping answers repeat the changes of a round trip, so a distant leader has only so many
-   * rounds on their way. With a near one they begin at each check, until they are silent.
+   * The maximum number of rounds in flight to a distant leader, limited because pipelined responses
+   * repeat a round trip's worth of changes. With a near leader, a round may begin at each {@link
+   * #check} until one stalls.
    */
   private static final int LEADER_ROUNDS = 8;
 
-  /** After a refusal, reads do not pay for two paths. */
+  /** How long reads bypass the cache after a rejection, so that they do not pay for both paths. */
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Their bytes must fit into a small request. The rest waits for the next round. */
+  /**
+   * The limit on the bytes of the keys that one round fetches, which keeps the request small.
+   * Further keys wait for the next round.
+   */
   private static final int MAX_WANTED_BYTES = 256 << 10;
 
   final int id;
@@ -54,7 +65,10 @@ final class GroupRoll {
   private final RecordCache cache;
   private List<Lookup> waiting = new ArrayList<>();
 
-  /** The oldest first. All ask the same leader, and a silent one is alone. */
+  /**
+   * The rounds in flight, oldest first. All have the same leader, and a stalled round is the only
+   * element.
+   */
   private final Deque<Round> rounds = new ArrayDeque<>();
 
   private long restsUntilNanos;
@@ -62,21 +76,20 @@ final class GroupRoll {
 
   boolean isActive;
 
-  /** When the last round began. */
   long calledNanos;
 
-  /** The round trip to the leader that it has asked. */
+  /** The round-trip time to the leader of the last round, or 0 within a data centre. */
   long leaderDistanceNanos;
 
   long staleBoundNanos = RollCalls.staleBoundNanos(0);
 
-  /** Until when the roll is called without being asked, and with which pauses. */
+  /** The time until which rounds run periodically even if no read waits. */
   long warmUntilNanos;
 
   long warmEveryNanos;
 
   /**
-   * When the round began that has last confirmed the present journal; valid if {@link
+   * The start of the last round that confirmed the current invalidation log; valid if {@link
    * #isConfirmed}.
    */
   private long confirmedNanos;
@@ -104,13 +117,13 @@ final class GroupRoll {
     return !rounds.isEmpty() && rounds.getFirst().silent;
   }
 
-  /** Whether a round that began after this time has confirmed the records. */
+  /** Returns whether a round that began after this time has confirmed the records. */
   boolean isConfirmedAfter(long nanos) {
     return isConfirmed && confirmedNanos - nanos > 0;
   }
 
-  /** False if it is waiting here already. */
-  @SuppressWarnings("ReferenceEquality") // the same read
+  /** Queues a read for the next round. Returns false if the read is already queued. */
+  @SuppressWarnings("ReferenceEquality") // compares reads by identity
   boolean add(Lookup lookup) {
     return (waiting.isEmpty() || waiting.getLast() != lookup) && waiting.add(lookup);
   }
@@ -129,9 +142,11 @@ final class GroupRoll {
             && last.leader.equals(calls.leaders.apply(id)));
   }
 
-  // ---- calling ----
+  // ---- starting a round ----
 
-  /** Begins a round, if it knows a leader. True if other groups should wait for its end. */
+  /**
+   * Starts a round if the leader is known. Returns whether other groups should wait for its end.
+   */
   boolean call(long nowNanos) {
     calledNanos = nowNanos;
     List<Lookup> lookups = waiting;
@@ -157,7 +172,10 @@ final class GroupRoll {
     return begun.holdsOthers;
   }
 
-  /** Otherwise a near voter that was slow once would lose its place to a far one for good. */
+  /**
+   * Probes unresponsive voters, so that a near voter that was slow once is not replaced by a
+   * distant one forever.
+   */
   private void trySilentVoters(Round begun) {
     Leadership leadership = view.leadership();
     for (Voter voter : leadership == null ? List.<Voter>of() : leadership.getVotersList()) {
@@ -205,14 +223,14 @@ final class GroupRoll {
       calls.passOn(lookup);
       return false;
     }
-    // A second round asks for all, because the busiest keys change in each round.
+    // A read's later rounds fetch all its keys, because the hottest keys change in every round.
     return cache.standing(address) == RecordCache.Standing.GUESS
         || (lookup.rounds > 1 && !lookup.needsOlderRecords);
   }
 
   /**
-   * Asks as many voters as the majorities lack, or all once one was slow. False if too few are
-   * left.
+   * Queries as many voters as the majorities still need, or all of them when hedging. Returns false
+   * if too few voters remain.
    */
   private boolean askVoters(Round current) {
     Leadership leadership = current.leaderHasAnswered ? current.leadership : view.leadership();
@@ -236,11 +254,11 @@ final class GroupRoll {
     return current.lacking(voters, term, true) <= 0;
   }
 
-  // ---- answers ----
+  // ---- responses ----
 
   private void onLeader(Round answered, Reply reply) {
     if (!rounds.contains(answered)) {
-      return; // it was given up, and the cache may have gone on to another leader
+      return; // the round was abandoned, and the cache may follow another leader
     }
     JournalPage page = pageOf(reply);
     if (page == null) {
@@ -277,8 +295,8 @@ final class GroupRoll {
   }
 
   /**
-   * The reads take their records now, because later rounds may drop them while distant voters
-   * answer. A read that lacks one has no use for those answers.
+   * Copies the records into the reads immediately, because later rounds may invalidate them before
+   * distant voters respond. A read that lacks a record does not wait for the voters.
    */
   private void takeRecords(Round answered) {
     List<Lookup> lookups = answered.lookups;
@@ -348,7 +366,9 @@ final class GroupRoll {
     }
   }
 
-  /** Gives the read this group's records. False if it needs the ordinary path. */
+  /**
+   * Copies this group's records into the read. Returns false if the read needs the ordinary path.
+   */
   private boolean take(Lookup lookup, Round answered) {
     lookup.groupMillis = Math.max(lookup.groupMillis, view.groupMillis());
     for (int i = 0; i < lookup.groups.length; i++) {
@@ -377,9 +397,11 @@ final class GroupRoll {
     return true;
   }
 
-  // ---- when it goes wrong ----
+  // ---- timeouts and failures ----
 
-  /** Called every few milliseconds while a round is under way. */
+  /**
+   * Hedges slow rounds and detects stalled ones. Called every few milliseconds while a round runs.
+   */
   void check(long nowNanos) {
     for (Round current : rounds) {
       long waitedNanos = nowNanos - current.sentNanos;
@@ -407,7 +429,7 @@ final class GroupRoll {
     }
   }
 
-  /** Whether {@link #check} has anything left to do. */
+  /** Returns whether {@link #check} has anything left to do. */
   boolean needsChecks() {
     return !rounds.isEmpty() && !isSilent();
   }
@@ -427,7 +449,9 @@ final class GroupRoll {
     passOnAll(List.of(failed));
   }
 
-  /** The reads of these rounds, and those that wait for the next. */
+  /**
+   * Sends the reads of these rounds, and those waiting for the next round, down the ordinary path.
+   */
   private void passOnAll(List<Round> givenUp) {
     List<Lookup> all = new ArrayList<>();
     for (Round round : givenUp) {

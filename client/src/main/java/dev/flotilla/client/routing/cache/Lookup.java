@@ -3,12 +3,16 @@ package dev.flotilla.client.routing.cache;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** A read of some keys through the cache. It is used once. */
+/**
+ * A single-use read of some keys through a balancer's cache. For each group of its keys, the read
+ * waits for a round of the roll call (the balancer's ReadIndex-style quorum check, which confirms
+ * the leader and returns the invalidated keys).
+ */
 public abstract class Lookup {
-  /** More keys are left to an ordinary read. */
+  /** The number of keys above which the read falls back to an ordinary read at the leaders. */
   public static final int MAX_KEYS = 1_024;
 
-  /** And so are more bytes of values. */
+  /** The total size of values above which the read falls back to an ordinary read. */
   static final int MAX_VALUE_BYTES = 1 << 20;
 
   final List<ByteString> keys;
@@ -20,12 +24,16 @@ public abstract class Lookup {
 
   final CachedRecord[] records;
 
-  /** Whether its records must have been cached when it began to wait. */
+  /**
+   * Whether the records must have been cached before the read began to wait, which makes a read of
+   * several groups atomic.
+   */
   boolean needsOlderRecords;
 
-  /** The stamp of the last answer before it arrived, and before it last began to wait. */
+  /** The cache's fill number (its count of leader responses) when the read arrived. */
   long arrival;
 
+  /** The cache's fill number when the read last began to wait. */
   long since;
 
   int awaitedGroups;
@@ -40,7 +48,9 @@ public abstract class Lookup {
   long groupMillis;
 
   /**
-   * @param atOneInstant false if each group may be read at an instant of its own
+   * Creates a read.
+   *
+   * @param atOneInstant false if each group may be read at a different instant
    */
   protected Lookup(List<ByteString> keys, boolean atOneInstant) {
     this.keys = keys;
@@ -50,28 +60,33 @@ public abstract class Lookup {
     this.records = new CachedRecord[keys.size()];
   }
 
-  /** False for a key of whose group it needs only the time. It then gets no record. */
+  /**
+   * Returns whether to read this key's record. If not, the read gets only the clock of the key's
+   * group.
+   */
   protected boolean needsRecord(int index) {
     return true;
   }
 
-  /** All records are there. It is called on the loop. */
+  /** Called on the event loop when all records are available. */
   protected abstract void found();
 
-  /** The keys need an ordinary read. It is called on the loop. */
+  /** Called on the event loop when the keys need an ordinary read. */
   protected abstract void missed();
 
-  /** In the order of the keys. */
+  /** Returns the record of the key at this index. */
   public final CachedRecord record(int index) {
     return records[index];
   }
 
-  /** The latest time of their groups. */
+  /** Returns the latest clock value among the keys' groups. */
   public final long groupMillis() {
     return groupMillis;
   }
 
-  /** The time of one key's group, as its leader has last told it. Call it on the loop. */
+  /**
+   * Returns the clock of one key's group, as its leader last reported it. Call on the event loop.
+   */
   public final long groupMillis(int index) {
     return groups[index].view.groupMillis();
   }
@@ -80,7 +95,7 @@ public abstract class Lookup {
     return groups[index].id;
   }
 
-  /** The term of the leader that has vouched for a record. */
+  /** Returns the term of the leader that confirmed the record at this index. */
   public final long term(int index) {
     return groups[index].view.term();
   }

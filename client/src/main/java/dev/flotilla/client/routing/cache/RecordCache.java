@@ -9,33 +9,39 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records by the hash of their key, one for each hash, within a fixed number of bytes. They lie in
- * a ring of large arrays, which grows as it is filled, so the collector has next to nothing to do.
- * When the ring is full, its oldest array is used again. A record that is read shortly before that
- * moves to the front.
+ * A log-structured cache of records within a fixed number of bytes, indexed by key hash with one
+ * record per hash. Records are appended to a ring of large arrays, allocated on demand, so the
+ * garbage collector has almost no work. Eviction is FIFO with reinsertion: when the ring is full,
+ * the oldest array is reused, and a record that is read shortly before that is appended again.
  *
- * <p>A record's <i>address</i> is its offset in all that was ever appended. It holds until the next
- * {@link #put} or {@link #read}.
+ * <p>A record's <i>address</i> is its offset in all bytes ever appended, and is valid until the
+ * next {@link #put} or {@link #read}. Its <i>fill number</i> identifies the leader's response that
+ * brought it.
  */
 final class RecordCache {
   static final long NONE = -1;
   static final int MAX_KEY_BYTES = 4 << 10;
   static final int MAX_VALUE_BYTES = 16 << 10;
 
-  /** What a record is good for. */
+  /** The state of a cached record, which determines how it may be used. */
   enum Standing {
-    /** Only its room is left. */
+    /** The record is invalid, and only occupies space. */
     DROPPED,
-    /** A roll call has brought it, and none has named its key since. */
+    /** The record was fetched from the leader and has not been invalidated since. */
     FILLED,
+    /**
+     * The record is the result of a local commit, and may serve only speculative reads, which a
+     * later commit validates.
+     */
     GUESS,
-    /** It has no content, and says that the value is too large for the cache. */
+    /** The record is an empty marker for a value that is too large to cache. */
     TOO_LARGE
   }
 
   private static final Standing[] STANDINGS = Standing.values();
 
-  // A record's header. Its key and its value follow.
+  // The offsets of a record's header fields, which its key and value follow. HAS_PARTS is set if
+  // the key may have sub-records, such as the pages of a collection.
   private static final int STAMP = 0;
   private static final int REVISION = 8;
   private static final int CHANGE_REVISION = 16;
@@ -49,14 +55,17 @@ final class RecordCache {
   private static final int HAS_PARTS = 44;
   private static final int HEADER_BYTES = 45;
 
-  /** Lets a value grow a little in its place. */
+  /** The unit to which record sizes are rounded up, which lets a value grow slightly in place. */
   private static final int ALIGNMENT = 16;
 
   private static final int SEGMENT_SHIFT = 16;
   private static final int SEGMENT_BYTES = 1 << SEGMENT_SHIFT;
   private static final int MIN_SEGMENTS = 4;
 
-  /** Bounds the cost of keys that were chosen to collide. They only push each other out. */
+  /**
+   * The limit on linear probing, which bounds the cost of deliberately colliding keys. Such keys
+   * only evict each other.
+   */
   private static final int MAX_PROBES = 16;
 
   private static final int PREFETCHED_BYTES = 256;
@@ -67,7 +76,7 @@ final class RecordCache {
   private final int maxSlots;
   private final byte[] soughtKey = new byte[MAX_KEY_BYTES];
 
-  /** For each slot a hash and an address; 0 = it was never used. */
+  /** An open-addressing table of (hash, address) pairs. The address of a never-used slot is 0. */
   private long[] index = new long[2 * FIRST_SLOTS];
 
   /** Keeps the compiler from dropping the reads of {@link #prefetch}. */
@@ -77,21 +86,21 @@ final class RecordCache {
   private int usedSlots;
   private int allocatedSegments;
 
-  /** The next address. It begins at the second segment, so that none is 0. */
+  /** The next address. It begins at the second segment, so that no address is 0. */
   private long head = SEGMENT_BYTES;
 
-  /** The number of the newest segment, and its place in the ring. */
+  /** The number of the newest segment, and its index in the ring. */
   private long headSegment;
 
   private int headPlace;
 
-  /** Lower addresses are overwritten. */
+  /** The lowest address that has not been overwritten. */
   private long tail = SEGMENT_BYTES;
 
-  /** Lower addresses will soon be. */
+  /** The address below which records are close to eviction, and are reinserted when read. */
   private long oldBelow;
 
-  /** A quarter of the bytes is for the index. */
+  /** Creates a cache that uses up to a quarter of {@code maxBytes} for its index. */
   RecordCache(long maxBytes) {
     maxSlots =
         (int) Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), FIRST_SLOTS, 1 << 26);
@@ -103,14 +112,14 @@ final class RecordCache {
     return usedSlots == 0;
   }
 
-  /** The memory that it has taken so far. */
+  /** Returns the memory allocated so far. */
   long bytes() {
     return (long) allocatedSegments * SEGMENT_BYTES + (long) index.length * Long.BYTES;
   }
 
   /**
-   * Has the processor fetch what {@link #find} will need. These reads do not depend on each other,
-   * so their misses in the processor's caches overlap.
+   * Loads the memory that {@link #find} will need into the CPU caches. The loads are independent,
+   * so their cache misses overlap.
    */
   void prefetch(long[] hashes) {
     int mask = index.length - 1;
@@ -131,7 +140,9 @@ final class RecordCache {
     prefetched = sum;
   }
 
-  /** The record with this hash, whatever its key and its standing; or {@link #NONE}. */
+  /**
+   * Returns the address of the record with this hash, whatever its key and state, or {@link #NONE}.
+   */
   long find(long hash) {
     int mask = index.length - 1;
     for (int i = 0, at = 2 * (int) hash & mask; i < MAX_PROBES; i++, at = (at + 2) & mask) {
@@ -144,7 +155,8 @@ final class RecordCache {
   }
 
   /**
-   * The record of this key and group, unless it is dropped or has a lower stamp; or {@link #NONE}.
+   * Returns the address of the record of this key and group, or {@link #NONE} if it is missing,
+   * dropped or has a lower fill number.
    */
   long find(long hash, ByteString key, int group, long minStamp) {
     long address = find(hash);
@@ -166,7 +178,6 @@ final class RecordCache {
     return STANDINGS[segment(address).get(offset(address) + STANDING)];
   }
 
-  /** The number of the answer that has brought it. */
   long stamp(long address) {
     return segment(address).getLong(offset(address) + STAMP);
   }
@@ -179,7 +190,7 @@ final class RecordCache {
     segment(address).put(offset(address) + STANDING, (byte) Standing.DROPPED.ordinal());
   }
 
-  /** A copy of the record that {@link #find} has found for this hash and key. */
+  /** Returns a copy of the record that {@link #find} has found for this hash and key. */
   CachedRecord read(long address, long hash, ByteString key) {
     ByteBuffer segment = segment(address);
     int at = offset(address);
@@ -202,7 +213,7 @@ final class RecordCache {
     return record;
   }
 
-  /** Replaces the record with this hash. One that is too large only drops it. */
+  /** Replaces the record with this hash. If the new record is too large, only drops the old one. */
   void put(
       long hash, ByteString key, int group, long stamp, Standing standing, CachedRecord record) {
     ByteString value = record.value();
@@ -263,7 +274,10 @@ final class RecordCache {
     oldBelow = head + SEGMENT_BYTES - ringBytes / 4 * 3;
   }
 
-  /** Without a free slot nearby, it takes that of the oldest record. */
+  /**
+   * Adds an index entry. If no probed slot is free, replaces the entry of the oldest record among
+   * them.
+   */
   private void link(long hash, long address) {
     if (usedSlots > index.length / 4 && index.length / 2 < maxSlots) {
       grow();
@@ -298,7 +312,7 @@ final class RecordCache {
   }
 
   private int placeOf(long address) {
-    // A division would cost more than all else in a read.
+    // Avoids a division, which would cost more than the rest of a read.
     int place = headPlace - (int) ((headSegment - (address >>> SEGMENT_SHIFT)));
     return place < 0 ? place + segments.length : place;
   }

@@ -25,29 +25,44 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cache of one event loop, and the roll calls that keep it true. Only that loop may use it.
+ * The linearizable read cache of one event loop, validated by roll calls: ReadIndex-style quorum
+ * checks by the balancer, which confirm a group's leader and return the invalidated keys. Only that
+ * loop may use an instance. Roll calls need the feature level (the cluster-wide version that
+ * enables new formats) of release 0.5.
  *
  * <p>The rounds of all groups begin together, so that each node gets one message for all of them. A
- * group that is slow holds the others up only until the next check, and a distant one not at all.
+ * slow group delays the others only until the next periodic check, and a group at another site not
+ * at all.
  */
 public final class RollCalls {
-  /** How old the records of {@link #readStale} may be, unless the nodes are far. */
+  /** How old the records of {@link #readStale} may be, unless the nodes are at other sites. */
   public static final Duration STALE_BOUND = Duration.ofMillis(100);
 
-  /** That bound has room for shorter round trips. */
+  /**
+   * The round-trip time from which {@link #STALE_BOUND} is extended. It already allows for shorter
+   * ones.
+   */
   private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /** Then a read that still lacks a record takes the ordinary path. */
+  /**
+   * The number of rounds after which a read that still lacks a record falls back to an ordinary
+   * read.
+   */
   private static final int MAX_ROUNDS = 3;
 
   static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** The pauses between rounds that no read waits for. Guesses must learn of others' writes. */
+  /**
+   * The interval of the background rounds that let speculative reads see other balancers' writes.
+   */
   private static final long GUESS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final long STALE_PAUSE_NANOS = STALE_BOUND.toNanos() / 3;
 
-  /** For so long after their last use. It is also how old a guess may be. */
+  /**
+   * How long background rounds continue after the last speculative or stale read. This is also the
+   * maximum staleness of a speculative read.
+   */
   private static final long WARM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long WARM_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -63,20 +78,23 @@ public final class RollCalls {
   private final PeriodicTask callbacks;
   private final Map<Integer, GroupRoll> groups = new LinkedHashMap<>();
 
-  /** Those with reads or a round, and those whose roll is called without being asked. */
+  /** The groups that have waiting reads, a running round or background rounds. */
   private final List<GroupRoll> active = new ArrayList<>();
 
-  /** The group of each slot, as far as it was needed in this layout. */
+  /**
+   * The group of each slot, filled lazily and cleared when the layout (the groups and slot table)
+   * changes.
+   */
   private final @Nullable GroupRoll[] owners = new GroupRoll[Slots.COUNT];
 
-  /** An array is quicker to read than a string of bytes. */
+  /** A scratch buffer for a key, because an array is faster to read than a {@code ByteString}. */
   private final byte[] keyBytes = new byte[RecordCache.MAX_KEY_BYTES];
 
   private @Nullable Layout ownersLayout;
   private long stamp;
   private long reportedBytes;
 
-  /** The rounds whose end the next ones wait for. */
+  /** The number of running rounds that must end before the next rounds start. */
   private int holding;
 
   private boolean callIsDue;
@@ -84,10 +102,12 @@ public final class RollCalls {
   private boolean warmingIsDue;
 
   /**
-   * @param leaders gives a group's leader, if that is known
-   * @param loop its timer runs tasks on the loop, also those without a delay, and any thread may
-   *     use it
-   * @param maxBytes of the cache
+   * Creates an empty cache.
+   *
+   * @param leaders returns a group's leader, or null if it is unknown
+   * @param loop the environment whose timer, usable from any thread, runs tasks on the event loop,
+   *     including those without a delay
+   * @param maxBytes the capacity of the cache
    */
   public RollCalls(
       LiveLayout layouts,
@@ -106,7 +126,9 @@ public final class RollCalls {
     this.voters = new VoterChoice(nodes);
   }
 
-  /** How old the records of {@link #readStale} may be, with this round trip to the nodes. */
+  /**
+   * Returns how old the records of {@link #readStale} may be, with this round trip to the nodes.
+   */
   public static long staleBoundNanos(long roundTripNanos) {
     return STALE_BOUND.toNanos()
         + (roundTripNanos < FAR_NANOS ? 0 : RoundTrip.distance(roundTripNanos));
@@ -114,7 +136,10 @@ public final class RollCalls {
 
   // ---- reads ----
 
-  /** Begins a linearizable read. False if it needs the ordinary path; it then hears nothing. */
+  /**
+   * Starts a linearizable read. Returns false, and never calls back, if the read needs the ordinary
+   * path.
+   */
   public boolean read(Lookup lookup) {
     lookup.arrival = stamp;
     if (!locate(lookup) || !await(lookup)) {
@@ -125,9 +150,9 @@ public final class RollCalls {
   }
 
   /**
-   * Fills in the records at once, if their groups were confirmed within {@link #staleBoundNanos}.
-   * They may be of different instants. This alone trusts the clock. After false, {@link #read} may
-   * follow.
+   * Fills in the records immediately if their groups were confirmed within {@link
+   * #staleBoundNanos}. The records may be from different instants. Only this kind of read trusts
+   * the clock. If it returns false, the lookup may still be passed to {@link #read}.
    *
    * @param notBeforeNanos only rounds that began after this time count
    */
@@ -172,7 +197,7 @@ public final class RollCalls {
     }
   }
 
-  /** Finds the keys' groups. False if roll calls cannot serve them. */
+  /** Finds the keys' groups. Returns false if roll calls cannot serve them. */
   private boolean locate(Lookup lookup) {
     Layout layout = layout();
     if (layout.level() < Levels.V0_5
@@ -224,7 +249,10 @@ public final class RollCalls {
     return new GroupRoll(group, this, now());
   }
 
-  /** Has the read wait for the next round of each of its groups. */
+  /**
+   * Queues the read for the next round of each of its groups. Returns false if a group accepts no
+   * reads.
+   */
   private boolean await(Lookup lookup) {
     long now = now();
     for (GroupRoll group : lookup.groups) {
@@ -247,7 +275,10 @@ public final class RollCalls {
     return true;
   }
 
-  /** One of the read's groups has given it what it has. */
+  /**
+   * Notes that one group is done with the read. After the last group, completes, retries or
+   * abandons the read.
+   */
   void groupIsRead(Lookup lookup) {
     if (--lookup.awaitedGroups > 0) {
       return;
@@ -269,7 +300,9 @@ public final class RollCalls {
     }
   }
 
-  /** One caller's failure must not leave the others without an answer. */
+  /**
+   * Calls the read's callback and contains any exception, so that the other reads still complete.
+   */
   private void end(Lookup lookup, boolean found) {
     lookup.ended = true;
     try {
@@ -285,9 +318,12 @@ public final class RollCalls {
     }
   }
 
-  // ---- guesses ----
+  // ---- speculative reads ----
 
-  /** The key as it probably is, or null. Only a commit that checks its revision makes it count. */
+  /**
+   * Returns the key's probable record, or null. The caller must validate the revision in its
+   * commit.
+   */
   public @Nullable CachedRecord guess(ByteString key) {
     Layout layout = layout();
     GroupRoll group = ownerOf(key, layout);
@@ -299,7 +335,8 @@ public final class RollCalls {
     }
     CachedRecord record = cache.read(address, hash, key);
     if (layout.level() < Levels.V0_5) {
-      return record.expiresAtMillis() == 0 ? record : null; // nobody tells the time
+      // the group's clock is unknown without roll calls
+      return record.expiresAtMillis() == 0 ? record : null;
     }
     keepWarm(group, GUESS_PAUSE_NANOS, now);
     boolean isCurrent = group.view.wasAskedAfter(now - WARM_NANOS);
@@ -310,14 +347,17 @@ public final class RollCalls {
     return record;
   }
 
-  /** The time of the key's group, or a little more; 0 if no leader has told it. */
+  /**
+   * Returns an upper estimate of the clock of the key's group, or 0 if no leader has reported it.
+   */
   public long latestMillis(ByteString key) {
     GroupCache view = ownerOf(key, layout()).view;
     return view.leadership() == null ? 0 : view.latestMillis(now());
   }
 
   /**
-   * Whether the key's group had no claims a moment ago, so that a write need not give way to any.
+   * Returns whether the key's group recently had no reservations (advisory holds on contended
+   * keys), so that a write need not yield to any.
    */
   public boolean isUnclaimed(ByteString key) {
     Layout layout = layout();
@@ -331,7 +371,7 @@ public final class RollCalls {
     return !group.view.hasClaims() && group.view.wasAskedAfter(oldest);
   }
 
-  /** Keeps what an own commit has left of a key as a guess. */
+  /** Caches the result of a local commit for speculative reads. */
   public void remember(ByteString key, CachedRecord record) {
     GroupRoll group = ownerOf(key, layout());
     long hash = KeyHash.of(key);
@@ -342,13 +382,16 @@ public final class RollCalls {
     }
   }
 
-  /** Whether the key's guess comes from {@link #remember}. */
+  /** Returns whether the key's cached record comes from {@link #remember}. */
   public boolean isRemembered(ByteString key) {
     long address = cache.find(KeyHash.of(key));
     return address != RecordCache.NONE && cache.standing(address) == RecordCache.Standing.GUESS;
   }
 
-  /** The key has probably changed, so the next read need not find that out by a round. */
+  /**
+   * Drops a key that has probably changed, so that the next read need not spend a round to find
+   * that out.
+   */
   public void forget(ByteString key) {
     long address = cache.isEmpty() ? RecordCache.NONE : cache.find(KeyHash.of(key));
     if (address != RecordCache.NONE) {
@@ -367,7 +410,7 @@ public final class RollCalls {
 
   void callSoon() {
     if (!callIsDue && holding == 0) {
-      callIsDue = true; // the rest of this turn of the loop may bring more reads
+      callIsDue = true; // this event-loop iteration may bring more reads
       loop.timer().after(0, this::call);
     }
   }
@@ -437,7 +480,10 @@ public final class RollCalls {
     }
   }
 
-  /** The answer comes as a task of the loop, and so never before this returns. */
+  /**
+   * Sends a roll call's query. The callback runs as a task of the event loop, so never before this
+   * method returns.
+   */
   void send(int node, int group, ByteString request, int timeoutMillis, Consumer<Reply> onReply) {
     nodes
         .to(node)
@@ -450,7 +496,10 @@ public final class RollCalls {
             reply -> loop.timer().after(0, () -> onReply.accept(reply)));
   }
 
-  /** For an answer of a leader. */
+  /**
+   * Returns the fill number for a leader's response, which marks the records that the response
+   * brings.
+   */
   long nextStamp() {
     return ++stamp;
   }

@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The roll calls that confirm one group's leader, for the reads that arrived before they left. */
+/**
+ * The state of one round of a group's roll call (the balancer's ReadIndex-style quorum check, which
+ * confirms the leader and returns the invalidated keys). A round serves the reads that arrived
+ * before it was sent.
+ */
 final class Round {
   private enum Answer {
     AWAITED,
@@ -41,8 +45,10 @@ final class Round {
     }
 
     /**
-     * Another replica of the node has not made the promises of the one that the leader names. One
-     * that is not registered yet may have lost them too.
+     * Returns whether this reply confirms the leader. The incarnation (a random id that changes
+     * when a replica loses its state) must match, because another incarnation does not remember the
+     * votes of the replica that the leader names. A replica that is not yet registered may have
+     * lost its votes too.
      */
     private boolean confirms(Voter voter, long leaderTerm) {
       return answer == Answer.GIVEN
@@ -59,31 +65,32 @@ final class Round {
   final List<Asked> asked = new ArrayList<>(2);
 
   /**
-   * Once the leader has answered, those that have their records. Empty once they have been left to
-   * ordinary reads.
+   * The reads that wait for this round. After the leader's response, only those that have their
+   * records remain. Empty once they have fallen back to ordinary reads.
    */
   List<Lookup> lookups;
 
-  /** The wanted keys that the leader has left out. */
+  /** The requested keys that the leader omitted from its response. */
   Set<ByteString> leftOut = Set.of();
 
-  /** The longest round trip to a node that it has asked; 0 within a data centre. */
+  /** The longest round-trip time to a queried node, or 0 within a data centre. */
   long distanceNanos;
 
   boolean leaderHasAnswered;
 
-  // As the leader has answered. Later rounds may change the cache before this one is confirmed.
+  // The cache's state as of the leader's response, copied because later rounds may change it before
+  // this round is confirmed. The epoch changes when the cache's invalidation log is reset.
   @Nullable Leadership leadership;
   long term;
   long journalStamp;
 
-  /** Whether it has asked all voters, because one was slow. */
+  /** Whether all voters have been queried, because one was slow. */
   boolean hedged;
 
-  /** Whether the reads of other groups wait for its end. */
+  /** Whether the reads of other groups wait for this round to end. */
   boolean holdsOthers;
 
-  /** Whether it has taken so long that reads no longer wait for this group. */
+  /** Whether this round has taken so long that the group's reads bypass the cache. */
   boolean silent;
 
   Round(
@@ -118,7 +125,7 @@ final class Round {
     return null;
   }
 
-  /** Whether no later leader had been elected when this round began. */
+  /** Returns whether no later leader had been elected when this round began. */
   boolean confirms(Leadership leadership, long term) {
     return leaderHasAnswered
         && lacking(leadership.getVotersList(), term, false) <= 0
@@ -126,9 +133,9 @@ final class Round {
   }
 
   /**
-   * How many more of these voters make a majority.
+   * Returns how many more of these voters must confirm the leader to form a majority.
    *
-   * @param hopeful whether those count that have yet to answer
+   * @param hopeful whether to count pending replies as confirmations
    */
   int lacking(List<Voter> voters, long term, boolean hopeful) {
     int lacking = voters.isEmpty() ? 0 : voters.size() / 2 + 1;

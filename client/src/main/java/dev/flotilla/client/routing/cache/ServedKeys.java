@@ -6,18 +6,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hashes of the keys that the cache has served for one group. Its leader sees none of these
- * reads, and would take the hottest keys for unused. It takes no memory until the leader asks.
+ * Collects the hashes of the keys that a balancer's cache has served for one group. The leader sees
+ * none of these reads, and would otherwise consider the hottest keys unused when it evicts. The
+ * hashes are piggybacked on the cache's polls of the leader's invalidation log ({@link
+ * ReadJournal}). No memory is allocated until the leader requests them.
  */
 final class ServedKeys {
   private static final int PLACES = 1 << 12;
 
-  /** A roll call that carries them waits for the leader's state machine, so most carry none. */
+  /**
+   * The number of hashes that triggers a report. A poll with hashes waits for the leader's state
+   * machine, so most polls carry none.
+   */
   private static final int SEND_COUNT = PLACES / 4;
 
   private static final long SEND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** An open hash table, in which 0 is a free place. */
+  /** An open-addressing hash set in which 0 marks a free entry, or null while disabled. */
   private long @Nullable [] hashes;
 
   private int count;
@@ -31,7 +36,7 @@ final class ServedKeys {
     }
   }
 
-  /** Beyond three quarters of the places, a use is lost. */
+  /** Records an access, unless the table is three quarters full. */
   void add(long hash) {
     long[] table = hashes;
     if (table == null || count >= 3 * SEND_COUNT) {
@@ -45,7 +50,7 @@ final class ServedKeys {
     table[place] = hash;
   }
 
-  /** Moves them into the request, if they are many or old. */
+  /** Moves the hashes into the request if enough have accumulated or enough time has passed. */
   ReadJournal.Builder addTo(ReadJournal.Builder request, long nowNanos) {
     long[] table = hashes;
     if (table != null

@@ -7,11 +7,12 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a leader of the reads that it has not seen, so that it still finds its hot slots, and moves
- * still give way to clients.
+ * Samples the slots of the reads that a balancer's cache has served, so that the leader still
+ * detects hot slots, and slot migrations still yield to client traffic. The samples are piggybacked
+ * on the cache's polls of the leader's invalidation log ({@link ReadJournal}).
  */
 final class ServedSlots {
-  /** One of them must not make a slot hot. */
+  /** The sample size, large enough that a single sample cannot make a slot appear hot. */
   private static final int SAMPLES = 16;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -25,7 +26,7 @@ final class ServedSlots {
     this.random = new SplittableRandom(seed);
   }
 
-  /** Each key has the same chance to be among the samples. */
+  /** Records a read by reservoir sampling. */
   void add(ByteString key) {
     if (keys < Integer.MAX_VALUE) {
       int place = keys < SAMPLES ? keys : random.nextInt(keys + 1);
@@ -36,7 +37,7 @@ final class ServedSlots {
     }
   }
 
-  /** Most roll calls stay without it, because they are many. */
+  /** Adds the samples to the request at most once per interval, because polls are very frequent. */
   ReadJournal.Builder tell(ReadJournal.Builder request, long nowNanos) {
     if (keys > 0 && Math.abs(nowNanos - toldNanos) >= PAUSE_NANOS) {
       request.setServedKeys(keys);

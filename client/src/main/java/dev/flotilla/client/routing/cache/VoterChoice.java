@@ -11,18 +11,19 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the voters that roll calls ask: the nearest, and of those that are about as near, the one
- * that has not been slow for longest. All groups choose alike, so that they share messages.
+ * Chooses the voters for a roll call (the balancer's ReadIndex-style quorum check, which confirms
+ * the leader and returns the invalidated keys). It prefers the nearest voter, and among equally
+ * near ones the least recently slow. All groups choose alike, so that their queries share messages.
  */
 final class VoterChoice {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final NodeConnections nodes;
 
-  /** For each node that has been slow, how many such events there had been by then. */
+  /** The value of {@link #slowEvents} when each node was last slow. */
   private final Map<Integer, Long> slowness = new HashMap<>();
 
-  /** Those that have not answered since, with the time at which they get another chance. */
+  /** The nodes that have not responded since they were slow, with the time of their next probe. */
   private final Map<Integer, Long> silent = new HashMap<>();
 
   private long slowEvents;
@@ -35,7 +36,7 @@ final class VoterChoice {
     return RoundTrip.distance(nodes.to(node).roundTripNanos());
   }
 
-  /** The best of those that the round has not asked; 0 if none is left. */
+  /** Returns the best voter that the round has not queried, or 0 if none is left. */
   int next(List<Voter> voters, Round round) {
     int best = 0;
     for (Voter voter : voters) {
@@ -69,7 +70,10 @@ final class VoterChoice {
     }
   }
 
-  /** Whether to ask a silent node now, though no round relies on it, to see if it is back. */
+  /**
+   * Returns whether to probe an unresponsive node for recovery now, although no round relies on it.
+   * If so, schedules the next probe.
+   */
   boolean triesAgain(int node, long nowNanos) {
     Long dueNanos = silent.get(node);
     if (dueNanos == null || nowNanos - dueNanos < 0) {

@@ -1,42 +1,47 @@
 /**
- * Linearizable reads from a balancer's cache. The balancer asks a group's voters for their terms
- * itself, and keeps the records that the leader reports unchanged. No clock is trusted, and no
- * write waits for a balancer.
+ * Linearizable reads from a balancer's cache, by Raft's ReadIndex protocol combined with cache
+ * invalidation. Unlike in ReadIndex, the balancer performs the quorum check itself: in a <i>roll
+ * call</i>, it queries a group's voters for their terms, and keeps the records that the leader
+ * reports unchanged. No clock is trusted, and no write waits for a balancer.
  *
- * <p>A <i>round</i> answers all reads of one group that arrived before it began:
+ * <p>One <i>round</i> of a roll call serves all reads of one group that arrived before it began:
  *
  * <ol>
- *   <li>The leader gets a cursor into its journal of changes, and the keys that the cache lacks.
- *       Enough other voters for a majority are asked for their terms at the same time.
- *   <li>The leader answers once it has applied all that it had committed. The changes drop records
- *       from the cache, or all of the group's if the cursor is unknown. The missing records are as
- *       of the same position, and nothing else fills the cache.
+ *   <li>The balancer sends the leader a cursor into the leader's invalidation log ("journal" on the
+ *       wire), and the keys that the cache lacks. Concurrently, it queries enough other voters for
+ *       a majority.
+ *   <li>The leader responds once it has applied all that it had committed. The cache drops the
+ *       changed records, or all of the group's records if the cursor is unknown. The fetched
+ *       records are as of the same log position, and only they can later serve reads.
  *   <li>If a majority of the voters that the leader names is in no later term, no other leader had
- *       been elected when the reads arrived. So the cache has every write that was answered by
+ *       been elected when the reads arrived. So the cache reflects every write acknowledged by
  *       then.
  * </ol>
  *
- * <p>Rounds that ask a distant node overlap. A read then holds the records of its leader's answer
- * until the voters have answered too. An answer whose cursor is no longer the present one counts
- * only within the same journal, and fills the cache only if no other has gone further.
+ * <p>Rounds that involve a node at another site are pipelined. A read then keeps the records of its
+ * leader's response until the voters have responded too. A response whose cursor is no longer
+ * current counts only within the same invalidation log, and fills the cache only if no other
+ * response has advanced further.
  *
- * <p>Each group is confirmed at an instant of its own. So a read of several groups uses only
- * records that were cached before it began to wait, which all held at that instant.
+ * <p>Each group is confirmed at a different instant. A read of several groups therefore uses only
+ * records that were cached before it began to wait, all of which were current at that moment.
  *
- * <p>Whatever is unusual is left to an ordinary read: a locked key, a large value, a slot that
- * moves, a refusal, silence. So is a record whose deadline the leader's time has reached. It cannot
- * count as absent, because no majority has seen that time.
+ * <p>Unusual cases fall back to an ordinary read at the leader: a locked key, a large value, a
+ * migrating slot, a rejection or a timeout. So does a record that has expired by the leader's
+ * clock. It cannot be treated as absent, because no majority has seen that time.
  *
- * <p>A cached record, or the result of an own commit, may also serve a write as a <i>guess</i>,
- * which its commit checks. A guess never answers a read.
+ * <p>A cached record, or the result of this balancer's own commit, may also serve a write as a
+ * <i>speculative read</i>, which the write's commit validates. A speculative record never serves a
+ * client's read.
  *
- * <p>Each event loop has a {@link dev.flotilla.client.routing.cache.RollCalls} of its own, so
- * nothing here takes a lock.
+ * <p>Each event loop has a separate {@link dev.flotilla.client.routing.cache.RollCalls}, so nothing
+ * here takes a lock.
  *
- * <p>A lock counts as a change, because its transaction takes effect in another group. An election
- * or a move empties a group's part of the cache. The port for stale reads answers at once if a
- * round that began within its bound has confirmed the records; it alone trusts a clock. Roll calls
- * begin at level 6.
+ * <p>A transaction's lock on a key counts as a change, because the transaction commits in another
+ * group. An election or a slot migration drops all of a group's records. The balancer's port for
+ * stale reads responds immediately if a round that began within the staleness bound has confirmed
+ * the records; only these reads trust a clock. Roll calls need a feature level (the cluster-wide
+ * version that enables new formats) of at least 6.
  */
 @NullMarked
 package dev.flotilla.client.routing.cache;

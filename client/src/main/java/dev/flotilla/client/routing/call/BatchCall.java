@@ -21,19 +21,23 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that start together. The writes to a group travel in {@link BatchRequest}s, in their
- * order; everything else travels alone.
+ * Sends requests that start together. The writes to each group are combined in order into {@link
+ * BatchRequest}s. Other requests, and writes that the cluster's feature level (the cluster-wide
+ * version that enables new formats) does not allow, go to the router individually.
  *
- * <p>A write is sent again, alone and with a new number, only when its batch has certainly not
- * applied it and never will: the batch has skipped it, or was refused as a whole. Alone it follows
- * its own slot, waits for a lock on its key, and gets its own error. If the outcome of a batch is
- * unknown, so is that of each write.
+ * <p>A write is resent individually, with a new sequence number, only when its batch has certainly
+ * not applied it and never will: the batch skipped the write, or was rejected as a whole. An
+ * individual write is routed by its own slot, waits for a lock on its key, and gets its own error.
+ * If the outcome of a batch is unknown, so is that of each write.
  */
 final class BatchCall {
-  /** Small enough that replication and the state machine work on different commands at once. */
+  /**
+   * The limit on a batch's writes, small enough that replication and the state machine work on
+   * different batches concurrently.
+   */
   static final int MAX_WRITES = 256;
 
-  /** Of keys and values. A larger write travels alone. */
+  /** The limit on a batch's keys and values. A larger write is sent individually. */
   static final int MAX_BYTES = 64 << 10;
 
   private final Router router;
@@ -80,11 +84,11 @@ final class BatchCall {
     return write.operation().bytes(write.message());
   }
 
-  /** Whether a write of a batch that has failed so may fare better alone. */
+  /** Returns whether the writes of a batch with this failure may succeed individually. */
   private static boolean isWorthSplitting(KvAnswer.Failed failed) {
     return failed.outcome() == OutcomeCode.NOT_APPLIED
         && switch (failed.code()) {
-          // A full disk is UNAVAILABLE, and still takes deletes.
+          // A full disk is reported as UNAVAILABLE, but deletes are still accepted.
           case WRONG_SHARD, SLOT_MOVING, TOO_LARGE, BAD_REQUEST, UNAVAILABLE -> true;
           default -> false;
         };
@@ -96,7 +100,11 @@ final class BatchCall {
     private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
     private int bytes;
 
-    /** With the lowest, a client's batches use few sessions, and each drops the answers before. */
+    /**
+     * The slot that stores the batch's retry session (a client session for deduplication). Choosing
+     * the lowest makes a client's batches share few sessions, so each batch evicts the stored
+     * results of earlier ones.
+     */
     private int lowestSlot = Slots.COUNT;
 
     boolean hasRoomFor(KvRequest.Write write) {
@@ -149,7 +157,7 @@ final class BatchCall {
           }
         }
       } finally {
-        // The first one last, so that a caller who waits in order is woken once.
+        // Completes in reverse order, so that a caller that waits in order is woken only once.
         for (int i = decided.length - 1; i >= 0; i--) {
           KvAnswer own = decided[i];
           if (own != null) {
@@ -159,7 +167,7 @@ final class BatchCall {
       }
     }
 
-    /** Null when the write is to be sent alone. */
+    /** Returns the response to one write, or null if the write must be resent individually. */
     private @Nullable KvAnswer answerOf(int write, GroupAnswer answer, boolean hasTime) {
       if (answer instanceof KvAnswer.Failed failed) {
         return hasTime && isWorthSplitting(failed) ? null : failed;

@@ -13,12 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers the read of one key from a cache, or else as an ordinary read in the time that is left.
+ * Serves a single-key read from a balancer's cache, after a roll call (the balancer's
+ * ReadIndex-style quorum check, which confirms the leader and returns the invalidated keys). If the
+ * cache cannot serve it, the read goes to the leader with the remaining time.
  */
 final class CachedCall extends Lookup {
   /**
-   * A roll call may be silent for a while before its reads go on, which a shorter one cannot
-   * afford.
+   * The shortest timeout for which the cache is used, because a roll call may stall for a while
+   * before its reads fall back.
    */
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -28,11 +30,13 @@ final class CachedCall extends Lookup {
   private final long startNanos;
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
 
-  /** Over a slow link, its rounds could outlast the timeout. */
+  /** Enforces the timeout, which the roll calls could exceed over a slow link. */
   private final RouterEnvironment.Cancellable deadline;
 
   /**
-   * @param options with their timeout
+   * Creates a call.
+   *
+   * @param options the call's options, with a non-zero timeout
    */
   CachedCall(Router router, KvRequest.Read read, CallOptions options) {
     super(List.of(read.key()), true);
@@ -52,7 +56,10 @@ final class CachedCall extends Lookup {
     }
   }
 
-  /** Whoever asks for a lease wants to wait only for the leader, and not for a majority. */
+  /**
+   * Returns whether a read may use the cache. A lease read may not, because its caller wants to
+   * wait only for the leader and not for a majority.
+   */
   static boolean suits(KvRequest.Read read, long timeoutNanos) {
     return read.message().hasGet()
         && read.consistency() == KvRequest.Consistency.LINEARIZABLE

@@ -5,20 +5,23 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router's own identity towards one group, which makes its retries exactly-once. Numbers below
- * the lowest in flight are never sent again, so the state machine drops their answers and refuses
- * delayed duplicates.
+ * The client's side of a Raft client session: the client id and sequence numbers that make a
+ * router's retries to one group exactly-once. Numbers below the lowest in flight are never sent
+ * again, so the state machine drops their results and rejects delayed duplicates.
  *
- * <p>Each group has its own session, because the lowest number waits for the slowest command: a
- * group without a leader must not delay the clean-up in others. A command whose slot moves stays in
- * the session that numbered it. The slot's records of that session move with the slot, so the new
- * owner recognises a retry, and the lowest number does not pass the command meanwhile.
+ * <p>Each group has a separate session, because the slowest command holds back the lowest number,
+ * and a group without a leader must not delay the clean-up in others. A command whose slot migrates
+ * stays in the session that numbered it. The slot's records of that session migrate with the slot,
+ * so the new owner recognises a retry, and the lowest number does not pass the command meanwhile.
  */
 public final class ClientSession {
   private final long clientHigh;
   private final long clientLow;
 
-  /** One bit per number of the window [lowest, lowest + window): set = in flight. */
+  /**
+   * A circular bitmap of the window [lowest, lowest + window), with a bit set for each number in
+   * flight.
+   */
   private final long[] inFlight;
 
   private final int window;
@@ -26,6 +29,8 @@ public final class ClientSession {
   private long next = 1;
 
   /**
+   * Creates a session with a random client id.
+   *
    * @param window limit of the distance between the lowest and the newest number in flight; a power
    *     of two, 64 or more
    */
@@ -53,7 +58,7 @@ public final class ClientSession {
     return new CallerIdentity(clientHigh, clientLow, seq, lowest);
   }
 
-  /** The command was answered and will not be sent again. */
+  /** Releases the sequence number of a command that will not be sent again. */
   public synchronized void end(long seq) {
     inFlight[word(seq)] &= ~bit(seq);
     while (lowest < next && (inFlight[word(lowest)] & bit(lowest)) == 0) {

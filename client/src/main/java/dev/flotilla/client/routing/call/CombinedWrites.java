@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * Combines the writes of independent callers into batches, which need one session record and one
- * request per group instead of one per write. Thread-safe.
+ * Combines the writes of independent callers into batches (group commit), which need one
+ * deduplication record and one request per group instead of one per write. Thread-safe.
  */
 final class CombinedWrites {
   private record Pending(
@@ -48,8 +48,9 @@ final class CombinedWrites {
   private final AtomicInteger unanswered = new AtomicInteger();
 
   /**
-   * A batch counts once against its group's limit of requests. Further writes go alone, so that
-   * this limit still keeps a group without a leader from filling the balancer.
+   * The limit on outstanding combined writes. A batch counts only once against its group's
+   * in-flight limit, so further writes are sent individually. That limit then still keeps a group
+   * without a leader from exhausting the balancer.
    */
   private final int maxUnanswered;
 

@@ -11,17 +11,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Group commit: collects writes while many others are in flight, so that they share messages, log
- * entries and fsyncs. As in Nagle's algorithm, answers set the pace, and a light load never waits.
- * Unlike there, the queue also leaves once it is as long as the number of writes in flight, so at
- * most half of all writes wait.
+ * entries and fsyncs. As in Nagle's algorithm, responses trigger the next send, and a light load
+ * never waits. Unlike in that algorithm, the queue is also flushed once it is as long as the number
+ * of writes in flight, so at most half of all writes wait.
  *
  * <p>A slow or unavailable group must not hold up the writes to other groups. So a write waits at
  * most twice as long as the fastest answer of a recent batch took. Thread-safe.
  *
- * @param <T> a write
+ * @param <T> the type of a write
  */
 public final class GroupCommit<T> {
-  /** With fewer writes in flight, waiting would save too little. */
+  /**
+   * The number of writes in flight below which nothing is delayed, because batching would save too
+   * little.
+   */
   static final int MIN_IN_FLIGHT = 16;
 
   static final int MAX_QUEUED = 256;
@@ -47,15 +50,19 @@ public final class GroupCommit<T> {
   private Batch queue = new Batch();
   private long delayNanos = MIN_DELAY_NANOS;
 
-  /** Counts the unanswered writes of the present generation, which each timeout ends. */
+  /**
+   * The number of writes in flight in the current generation. Each timeout starts a new generation.
+   */
   private int inFlight;
 
   private int generation;
 
   /**
-   * @param distanceNanos the round trip to other sites, or 0. Between sites no write waits, because
-   *     writes are then in flight for their latency, and not for a lack of capacity
-   * @param executor runs {@code send}; writes that are added until then join the same call
+   * Creates an empty queue.
+   *
+   * @param distanceNanos supplies the round-trip time to other sites, or 0. Between sites no write
+   *     waits, because writes are then in flight due to latency rather than a lack of capacity
+   * @param executor runs {@code send}; writes that are added before it runs join the same batch
    */
   public GroupCommit(
       RouterEnvironment environment,
@@ -69,6 +76,8 @@ public final class GroupCommit<T> {
   }
 
   /**
+   * Queues a write.
+   *
    * @param answer completes once the write has been sent and answered
    */
   public void add(T write, CompletableFuture<?> answer) {
@@ -100,7 +109,7 @@ public final class GroupCommit<T> {
     return scheduleIfDue();
   }
 
-  /** Overdue writes stop counting, or each later write would wait for the timeout too. */
+  /** Stops counting the overdue writes, or each later write would wait for the timeout too. */
   private synchronized boolean onTimeout() {
     generation++;
     inFlight = 0;

@@ -17,12 +17,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Router state of one group. */
+/**
+ * The router's state for one group: its members, leader discovery, retry session (a client session
+ * for deduplication), retry budgets, circuit breaker and in-flight limits.
+ */
 final class GroupRoute {
-  /** Large reads retry for seconds, because a node's lack of memory for them is temporary. */
+  /**
+   * The attempt limit for large reads, which retry for seconds because a node's lack of memory for
+   * them is transient.
+   */
   private static final int LARGE_ATTEMPTS = 200;
 
-  /** Limit of the requests in flight. They are kept for retries, so this bounds their memory. */
+  /** The limit on the bytes of requests in flight, which are kept in memory for retries. */
   static final long MAX_IN_FLIGHT_BYTES = 128L << 20;
 
   private static final int SESSION_WINDOW = 1 << 18;
@@ -68,7 +74,10 @@ final class GroupRoute {
     maxInFlight = options.maxInFlightPerGroup();
   }
 
-  /** See {@link NearReplica#choose}. Those who follow the control plane stay with its leader. */
+  /**
+   * Returns a nearby replica for a stale read; see {@link NearReplica#choose}. Reads of the
+   * metadata group (the Raft group that stores the cluster's configuration) stay with its leader.
+   */
   int nearReplica(GroupView.@Nullable Leader leader, long nowNanos) {
     return GroupView.isMeta(name, kind) ? NearReplica.NONE : near.choose(leader, nowNanos);
   }
@@ -81,9 +90,9 @@ final class GroupRoute {
   }
 
   /**
-   * Returns members in turn, for reads that any replica may serve. A read that needs the index of
-   * the last answer goes to that replica first: by turns alone, each such read could meet the same
-   * member that is behind.
+   * Returns members round-robin, for reads that any replica may serve. If the last responding
+   * replica has reached {@code minIndex}, it is tried first, because with pure round-robin every
+   * such read could hit the same lagging member.
    */
   int anyMember(long minIndex) {
     Answered last = lastStale.get();
@@ -101,8 +110,8 @@ final class GroupRoute {
   record Refusal(FailureCode code, String message) {}
 
   /**
-   * Counts a request as in flight, unless it is refused. At its end, report to the breaker and call
-   * {@link #leave}, or call {@link #withdraw}.
+   * Counts a request as in flight and returns null, or returns why it is rejected. When an admitted
+   * request ends, either report to the breaker and call {@link #leave}, or call {@link #withdraw}.
    */
   @Nullable Refusal admit(int bytes) {
     int requests = inFlight.incrementAndGet();

@@ -2,9 +2,12 @@ package dev.flotilla.client.routing.call;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Where a router asks before it refuses a request for the cluster's level. Thread-safe. */
+/**
+ * Refreshes the feature level (the cluster-wide version that enables new formats) before a router
+ * rejects a request that needs a higher level. Thread-safe.
+ */
 public interface LevelSource {
-  /** Of a router that is told all that there is to know. */
+  /** The source for a router whose feature level is always up to date. */
   LevelSource NONE =
       new LevelSource() {
         @Override
@@ -18,12 +21,15 @@ public interface LevelSource {
         }
       };
 
-  /** Whether the router has the cluster's level. Before that, its layout has the lowest. */
+  /**
+   * Returns whether the router knows the cluster's level. Until then, the router assumes the
+   * lowest.
+   */
   boolean isKnown();
 
   /**
-   * Gives the router the level that the cluster has now, if it can be had within a second. The
-   * future always completes normally, and takes that second while the level stays unknown.
+   * Passes the cluster's current level to the router, if it can be read within one second. The
+   * future always completes normally, and takes the full second if the level remains unknown.
    */
   CompletableFuture<Void> refresh();
 }

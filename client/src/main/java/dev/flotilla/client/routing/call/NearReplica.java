@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the voter that answers a group's stale reads in place of a distant leader. One that hears
- * no leader, or does not answer, is shunned for a while. Thread-safe.
+ * Chooses a nearby voter to serve a group's stale reads when the leader is at another site. A voter
+ * that has lost contact with the leader, or does not respond, is excluded for a while. Thread-safe.
  */
 final class NearReplica {
   static final int NONE = 0;
@@ -43,7 +43,10 @@ final class NearReplica {
     this.nextSearchNanos = nowNanos;
   }
 
-  /** The nearest, if it is clearly nearer than the leader, or without one than some member. */
+  /**
+   * Returns the nearest voter if it is clearly nearer than the leader (or than the farthest member,
+   * if the leader is unknown), and otherwise {@link #NONE}.
+   */
   int choose(@Nullable Leader leader, long nowNanos) {
     long farthest = distance.nanos(nowNanos);
     if (farthest == 0) {
@@ -57,14 +60,15 @@ final class NearReplica {
       if (nanos == 0 && limit > 0) {
         measureAll(nowNanos);
       } else if (nanos <= limit && member.voter() && !isShunned(member.node(), nowNanos)) {
-        nearest = member.node(); // not a learner, which may lag and never misses its leader
+        // Learners are skipped, because they may lag and do not detect a lost leader.
+        nearest = member.node();
         limit = nanos - 1;
       }
     }
     return nearest;
   }
 
-  /** A search for the leader reaches every member. */
+  /** Measures all round-trip times by starting a leader search, which contacts every member. */
   private void measureAll(long nowNanos) {
     if (nowNanos - nextSearchNanos >= 0) {
       nextSearchNanos = nowNanos + RoundTrip.PERIOD_NANOS;
@@ -72,7 +76,7 @@ final class NearReplica {
     }
   }
 
-  /** Whether the reply is that of a replica that leads, or hears a leader. */
+  /** Returns whether the reply comes from the leader or from a replica in contact with a leader. */
   static boolean isCurrent(Reply reply) {
     return reply.getOutcome() == Outcome.OUTCOME_APPLIED && reply.hasLeader();
   }

@@ -1,9 +1,9 @@
 package dev.flotilla.client.routing.call;
 
 /**
- * Says when the watches of a group have had no news for so long that its leader needs a check: one
- * that is cut off from its group still answers them. A long poll checks the leader while it waits,
- * but short ones end before that. Thread-safe.
+ * Detects when the watches of a group have seen no new log entry for so long that the leader should
+ * be checked, because a leader that is partitioned from its group still serves their polls. A long
+ * poll checks the leader while it waits, but short polls end too early for that. Thread-safe.
  */
 final class QuietPolls {
   private long newestIndex;
@@ -11,9 +11,9 @@ final class QuietPolls {
   private long quietSinceNanos;
 
   /**
-   * Notes the end of a poll, and returns whether to check the leader now.
+   * Records the end of a poll, and returns whether to check the leader now.
    *
-   * @param index of its answer; 0 = none
+   * @param index the log index of the response, or 0 if there was no response
    */
   synchronized boolean ended(long index, long nowNanos) {
     if (index > newestIndex) {

@@ -3,8 +3,13 @@ package dev.flotilla.client.routing.call;
 import dev.flotilla.client.routing.cache.RollCalls;
 import java.util.function.Consumer;
 
-/** The caches of a balancer's event loops. */
+/**
+ * Gives the router access to a balancer's linearizable read caches ({@link RollCalls}), of which
+ * each event loop has one.
+ */
 public interface ReadCaches {
-  /** Runs the task on one of those loops, with its cache. Any thread may call it. */
+  /**
+   * Runs the task on one of the event loops, with that loop's cache. May be called by any thread.
+   */
   void onLoop(Consumer<RollCalls> task);
 }

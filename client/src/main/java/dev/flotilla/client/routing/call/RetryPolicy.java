@@ -9,9 +9,10 @@ import io.github.resilience4j.retry.RetryConfig;
 import java.util.random.RandomGenerator;
 
 /**
- * Retries of requests to a group: bounded exponential back-off with jitter, and a budget.
+ * Limits the retries of requests to a group by bounded exponential back-off with jitter, and a
+ * budget.
  *
- * <p>The budget is a token bucket that limits the load which retries add to a group in trouble.
+ * <p>The budget is a token bucket that limits the load which retries add to an unhealthy group.
  * Each new request earns a fraction of a token, each retry costs one, and a few tokens per second
  * allow a client with few requests to retry too.
  */
@@ -45,7 +46,10 @@ final class RetryPolicy {
     lastNanos = ticker.nanoTime();
   }
 
-  /** Doubles from the first pause to the longest, with jitter between half and all of it. */
+  /**
+   * Returns a back-off that doubles up to the maximum, with jitter between 50% and 100% of each
+   * delay.
+   */
   private static IntervalFunction backoff(RandomGenerator random) {
     return attempt -> {
       long full = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(attempt - 1, 16));
@@ -53,12 +57,12 @@ final class RetryPolicy {
     };
   }
 
-  /** Call for each new request. */
+  /** Adds a fraction of a token. Call for each new request. */
   synchronized void deposit() {
     tokens = Math.min(maxTokens, tokens + EARNED_PER_REQUEST);
   }
 
-  /** Takes a token for one retry; false = none left. */
+  /** Takes a token for one retry, or returns false if none is left. */
   synchronized boolean spend() {
     long now = ticker.nanoTime();
     tokens = Math.min(maxTokens, tokens + (now - lastNanos) * 1e-9 * EARNED_PER_SECOND);
@@ -70,7 +74,10 @@ final class RetryPolicy {
     return true;
   }
 
-  /** Counts one request's attempts. Each gives the pause in milliseconds, or {@link #NONE_LEFT}. */
+  /**
+   * Returns a context that counts one request's attempts, and after each yields the back-off in
+   * milliseconds or {@link #NONE_LEFT}.
+   */
   Retry.AsyncContext<RetryReason> begin() {
     return retry.asyncContext();
   }

@@ -22,31 +22,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request: finds the leader, sends, and retries with the same (client, seq) until there is an
- * answer or the deadline.
+ * Routes one request: finds the leader, sends, and retries until a response or the deadline.
  *
- * <p>An attempt is <i>applied</i> when the state machine answered, <i>not applied</i> when it
- * certainly has no effect, and otherwise <i>unknown</i>. The request is applied as soon as one
- * attempt is: all attempts carry the same (client, seq), so the answer holds for all. It is unknown
- * when some attempt is unknown and none is applied; a later "not applied" is valid for its own
- * attempt only. Reads are never unknown.
+ * <p>An attempt is <i>applied</i> when the state machine responded, <i>not applied</i> when it
+ * certainly has no effect, and otherwise <i>unknown</i>. All attempts carry the same client id and
+ * sequence number, so the request is applied as soon as one attempt is. It is unknown when some
+ * attempt is unknown and none is applied; a later "not applied" covers only its own attempt. Reads
+ * are never unknown. This holds across a slot migration, because the same bytes are resent and the
+ * slot's deduplication sessions migrate too. {@link Waiting} decides what happens between attempts.
  *
- * <p>A request follows its slot to another group with the same bytes, and so with the same (client,
- * seq). The slot's sessions move with it, so the rule above holds across groups. {@link Waiting}
- * decides what happens between two attempts.
- *
- * <p>Each event (reply, timer, leader found) belongs to a step. The first event to end a step
- * continues the request; others of that step are ignored. The monitor guards the fields and is
+ * <p>Each event (reply, timer, leader found) belongs to a numbered step. The first event to end a
+ * step continues the request; others of that step are ignored. The monitor guards the fields and is
  * never held during calls to other objects.
  */
 final class RouteCall<A extends GroupAnswer> {
   private final Router router;
   private final GroupRequest<A> request;
 
-  /** Only that of a read ever changes. */
+  /** The encoded request, which changes between attempts only for a read. */
   private volatile ByteString body;
 
-  /** The session that numbered the command; null = the caller did, or it is a query. */
+  /** The session that numbered the command, or null if the caller did or this is a query. */
   private final @Nullable ClientSession session;
 
   private final long ownSeq;
@@ -55,10 +51,10 @@ final class RouteCall<A extends GroupAnswer> {
   private final Persistence persistence;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
 
-  /** The group that counts this request. Written under the monitor, and never once it is done. */
+  /** The group that admitted the request. Written under the monitor, never after completion. */
   private volatile GroupRoute group;
 
-  /** Whether the first attempt, which is step 1, has gone to a near replica. */
+  /** Whether the first attempt (step 1) was a stale read sent to a nearby replica. */
   private volatile boolean beganNear;
 
   // Guarded by this.
@@ -71,11 +67,7 @@ final class RouteCall<A extends GroupAnswer> {
   private volatile Waiting waiting = Waiting.NOT_YET;
   private RouterEnvironment.@Nullable Cancellable timer;
 
-  /**
-   * @param identity of the command, null for a query
-   * @param own whether the identity belongs to the group's session, which must be notified at the
-   *     end
-   */
+  /** Creates a call. A query has no identity; {@code own} is true if the router issued it. */
   RouteCall(
       Router router,
       GroupRoute group,
@@ -95,9 +87,7 @@ final class RouteCall<A extends GroupAnswer> {
     this.deadlineNanos = startNanos + timeoutNanos;
   }
 
-  /**
-   * Sends the request. The future completes by the deadline or shortly after, never exceptionally.
-   */
+  /** Starts the call. The future completes normally, by the deadline or shortly after. */
   CompletableFuture<A> start() {
     retries().deposit();
     armTimer(Waiting.untilCheckNanos(request.op(), false, group.distance.nanos(startNanos)));
@@ -111,16 +101,12 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- choosing a group ----
 
-  /** Whether the layout sends the request to another group now, or to none. */
+  /** Returns whether the routing table now maps the request to another group, or to none. */
   private boolean hasMoved() {
     return router.table.route(request) != group;
   }
 
-  /**
-   * Changes to the group that serves the request now, if that is another one.
-   *
-   * @return false when the request cannot go on from this step
-   */
+  /** Switches to the slot's current group. Returns false if this step cannot continue. */
   private boolean followSlot(int atStep) {
     GroupRoute from = group;
     GroupRoute to = router.table.route(request);
@@ -255,7 +241,7 @@ final class RouteCall<A extends GroupAnswer> {
     }
   }
 
-  /** Shuns the near replica, and turns to the leader. False if it knows no other node as that. */
+  /** Excludes the near replica and retries at the leader, if another node is known to lead. */
   private boolean leavesNear(GroupRoute group, Leader near) {
     Leader leader = router.leaders.get(group.id);
     group.near.shun(near.node(), router.now());
@@ -341,7 +327,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- retrying ----
 
-  /** Tries until the key or the leadership has changed hands, or until the deadline. */
+  /** Retries until a lock, slot migration or leader transfer ends, or until the deadline. */
   private void awaitHandover(int sent, RetryReason reason) {
     int now;
     boolean waits;
@@ -365,9 +351,7 @@ final class RouteCall<A extends GroupAnswer> {
     }
   }
 
-  /**
-   * @param unknown whether the failed attempt may still take effect
-   */
+  /** Retries after a failed attempt, which may still take effect if {@code unknown} is true. */
   private void retry(int sent, boolean unknown, RetryReason reason, String detail) {
     Waiting wait;
     int now;
@@ -479,7 +463,7 @@ final class RouteCall<A extends GroupAnswer> {
     } else {
       group.breaker.succeeded(took);
     }
-    // The request has ended, so no copy follows those that are counted here.
+    // The request has ended, so no further attempt can change maybeApplied.
     deliver(maybeApplied ? request.afterDoubt(result) : result, took);
   }
 
@@ -494,7 +478,7 @@ final class RouteCall<A extends GroupAnswer> {
     finish(code, message);
   }
 
-  /** No attempts or no retry budget left. */
+  /** Handles the exhaustion of the attempt limit or the retry budget. */
   private void giveUp(int atStep) {
     Waiting wait;
     synchronized (this) {
@@ -505,11 +489,11 @@ final class RouteCall<A extends GroupAnswer> {
     }
     RetryReason last = wait.reasonToGiveUp();
     if (last == RetryReason.REDIRECTED) {
-      awaitHandover(atStep, last); // a leader refuses writes while its successor catches up
+      awaitHandover(atStep, last); // a leader rejects writes during a leadership transfer
       return;
     }
     if (last == RetryReason.NODE_LOST) {
-      router.unreachable(); // stale reads, such as those of watches, never ask the finder
+      router.unreachable(); // stale reads, such as those of watches, start no leader search
     }
     finish(last.code(), wait.messageToGiveUp());
   }

@@ -24,13 +24,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router's layout, with one {@link GroupRoute} per group. Both are replaced together, so a
- * request reads them without a lock and always finds a route for the owner of its slot.
+ * The router's layout (the groups, their members and the owner of each slot), with one {@link
+ * GroupRoute} per group. Both are replaced together, so a request reads them without a lock and
+ * always finds a route for the owner of its slot. The layout also has the feature level (the
+ * cluster-wide version that enables new formats).
  */
 final class RouteTable implements LiveLayout {
-  /**
-   * @param routes by group id, ascending
-   */
+  /** A layout and its routes, in ascending order of group id. */
   private record State(Layout layout, Map<Integer, GroupRoute> routes) {}
 
   private final NodeConnections nodes;
@@ -42,7 +42,9 @@ final class RouteTable implements LiveLayout {
   private final List<Consumer<Layout>> listeners = new ArrayList<>();
 
   /**
-   * @param first its addresses take precedence over those that the cluster reports later
+   * Creates a table.
+   *
+   * @param first the initial layout, whose addresses take precedence over those reported later
    */
   RouteTable(
       Layout first,
@@ -75,7 +77,7 @@ final class RouteTable implements LiveLayout {
     return state.layout;
   }
 
-  /** Those of all groups. */
+  /** Returns the members of all groups. */
   List<Member> members() {
     return layout().groups().stream().flatMap(group -> group.members().stream()).toList();
   }
@@ -88,7 +90,9 @@ final class RouteTable implements LiveLayout {
     return state.routes.get(group);
   }
 
-  /** The route of the group that serves the request now; null = there is no such group. */
+  /**
+   * Returns the route of the group that serves the request now, or null if there is no such group.
+   */
   @Nullable GroupRoute route(GroupRequest<?> request) {
     State now = state;
     return now.routes.get(request.group(now.layout.slots()));
@@ -99,7 +103,7 @@ final class RouteTable implements LiveLayout {
     return Objects.requireNonNull(now.routes.get(now.layout.slots().groupOf(slot)));
   }
 
-  /** See {@link Router#learn(Layout)}. */
+  /** Adopts a layout unless its epoch (the slot table's version) is older. */
   synchronized void learn(Layout next) {
     Layout known = state.layout;
     if (next.slots().epoch() < known.slots().epoch()) {
@@ -107,7 +111,8 @@ final class RouteTable implements LiveLayout {
     }
     SortedMap<Integer, GroupRoute> routes = new TreeMap<>();
     if (next.level() < Levels.V0_2) {
-      // No group is removed at this level, so one that is missing is known from configuration only.
+      // No group is removed at this feature level, so one that is missing is known from
+      // configuration only.
       routes.putAll(state.routes);
     }
     for (GroupView group : next.groups()) {
@@ -139,7 +144,9 @@ final class RouteTable implements LiveLayout {
     }
   }
 
-  /** See {@link Router#rediscovered}. */
+  /**
+   * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
+   */
   synchronized void rediscovered(Layout found) {
     for (GroupView group : found.groups()) {
       group.members().forEach(member -> configuredAddresses.put(member.node(), member.address()));
@@ -148,7 +155,7 @@ final class RouteTable implements LiveLayout {
         route.members.reconfigure(group.members());
       }
     }
-    // At the same epoch its groups may be older than those known from meta.
+    // At the same epoch, the discovered groups may be older than those from the metadata group.
     if (found.slots().epoch() > state.layout.slots().epoch()) {
       learn(found);
     }
@@ -160,7 +167,8 @@ final class RouteTable implements LiveLayout {
   }
 
   /**
-   * @param layout its groups are replaced by those of the routes
+   * Installs the layout, with its groups replaced by those of the routes, and notifies the
+   * listeners of any change.
    */
   private void publish(Layout layout, Map<Integer, GroupRoute> routes) {
     // Configured addresses take precedence over reported ones; among groups, the lowest id wins.

@@ -42,8 +42,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each request to the leader of the group that owns its key's slot. It is told of new layouts
- * by {@link #learn(Layout)}, and requests in flight follow their slots.
+ * Sends each request to the leader of the group that owns its key's slot, or of the named keyspace
+ * (an etcd-compatible MVCC store in one Raft group). {@link #learn(Layout)} supplies each new
+ * layout (the groups, their members and the owner of each slot), and requests in flight follow
+ * their slots. A request that needs a higher feature level (the cluster-wide version that enables
+ * new formats) is rejected.
  */
 public final class Router implements KvService, MvccService, LiveLayout {
   final RouteTable table;
@@ -62,8 +65,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
   private volatile @Nullable ReadCaches caches;
 
   /**
-   * @param first its addresses take precedence over those that the cluster reports later
-   * @param coordinator makes what executes its transactions: {@code Coordinator::new}
+   * Creates a router.
+   *
+   * @param first the initial layout, whose addresses take precedence over those that the cluster
+   *     reports later
+   * @param coordinator creates the transaction coordinator, normally {@code Coordinator::new}
    * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
    *     layout
    */
@@ -93,7 +99,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
             new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
   }
 
-  /** A router that refuses transactions. */
+  /** Creates a router that rejects transactions. */
   public Router(
       Layout first,
       NodeConnections nodes,
@@ -103,7 +109,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     this(first, nodes, environment, options, events, unused -> TxnService.NONE);
   }
 
-  /** A router that refuses transactions, and whose layout has no cluster id. */
+  /** Creates a router that rejects transactions, and whose layout has no cluster id. */
   public Router(
       SlotTable slots,
       List<GroupView> groups,
@@ -132,7 +138,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return executeAtLeader(request, call);
   }
 
-  /** From now on, linearizable reads of one key try these caches first. */
+  /** Makes linearizable single-key reads try these caches first. */
   public void readThrough(ReadCaches readCaches) {
     caches = readCaches;
   }
@@ -142,7 +148,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return distance.nanos(now());
   }
 
-  /** Null if it is not known. */
+  /** Returns the group's leader, or null if it is unknown. */
   public GroupView.@Nullable Leader leaderOf(int group) {
     return leaders.get(group);
   }
@@ -155,7 +161,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
         : execute(route, toSlot, call);
   }
 
-  /** The cluster may have been founded or finalized a moment ago. */
+  /**
+   * Refreshes the feature level before rejecting a request, because the cluster may just have
+   * bootstrapped or finalized an upgrade.
+   */
   private CompletableFuture<KvAnswer> executeAtFreshLevel(
       KvRequest request, CallOptions call, long deadlineNanos) {
     CompletableFuture<Void> asked = refreshLevel().copy();
@@ -181,7 +190,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     });
   }
 
-  /** From now on the source is asked before a request is refused for the cluster's level. */
+  /** Sets the source that is consulted before a request is rejected for its feature level. */
   public void askForLevel(LevelSource source) {
     levels = source;
   }
@@ -197,8 +206,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Combines the writes to a group into few commands, if the cluster's level allows it. Writes that
-   * the caller has numbered stay apart, because a retry may bring them in other company.
+   * Combines the writes to a group into few commands, if the feature level allows it. Writes with
+   * caller-supplied sequence numbers stay separate, because a retry may group them differently.
    */
   @Override
   public List<CompletableFuture<KvAnswer>> executeAll(
@@ -220,15 +229,16 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return execute(step, call);
   }
 
-  /** For a batch, or the step of a transaction. */
+  /** Executes a batch of writes, or one step of a two-phase commit. */
   CompletableFuture<GroupAnswer> execute(GroupRequest<GroupAnswer> request, CallOptions call) {
     return execute(table.route(request), request, call);
   }
 
   /**
-   * Refuses further transactions and attempts. Completes when those under way have ended their
-   * locks, which they do after their answer. If the connections are closed before, those keys stay
-   * locked until the resolver finds them.
+   * Rejects further transactions and attempts. Completes when those in progress have resolved their
+   * locks, which they do after responding. If the connections close earlier, the keys stay locked
+   * until the lock resolver (the task on the nodes that finishes abandoned transactions) finds
+   * them.
    */
   public CompletableFuture<Void> closeTransactions() {
     return transactions.close();
@@ -249,7 +259,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
         table.route(request.group()), new KeyspaceRequest(request, layout().level()), call);
   }
 
-  /** The future always completes normally, by the deadline or shortly after. */
+  /**
+   * Executes an already encoded request. The future always completes normally, by the deadline or
+   * shortly after.
+   */
   public CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions call) {
     return execute(table.route(request.group()), new BytesRequest(request), call);
   }
@@ -300,8 +313,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Adopts the groups, slots and level of a layout, unless its epoch is older. Groups that are
-   * known keep their members: see {@link #learn(int, Members)}.
+   * Adopts the groups, slots and level of a layout, unless its epoch (the slot table's version) is
+   * older. Groups that are known keep their members: see {@link #learn(int, Members)}.
    *
    * @throws IllegalArgumentException when it assigns slots to an unknown group
    */
@@ -309,7 +322,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     table.learn(layout);
   }
 
-  /** Adopts a higher level. */
+  /** Adopts a feature level if it is higher than the known one. */
   public void learnLevel(int level) {
     table.learnLevel(level);
   }
@@ -341,7 +354,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
     table.rediscovered(layout);
   }
 
-  /** Runs the action again and again while requests cannot reach some group. It must not block. */
+  /**
+   * Sets an action that runs repeatedly while some group is unreachable. The action must not block.
+   */
   public void whileUnreachable(Runnable action) {
     onUnreachable = action;
   }
@@ -350,12 +365,15 @@ public final class Router implements KvService, MvccService, LiveLayout {
     onUnreachable.run();
   }
 
-  /** Sets the cause that requests name when they find no leader; empty = none is known. */
+  /** Sets the cause that is appended to "no leader" errors. An empty string clears it. */
   public void explainFailures(String cause) {
     explanation = cause;
   }
 
-  /** A group that cannot be reached looks like one without a leader, so the message says why. */
+  /**
+   * Appends the known cause to a "no leader" message, because an unreachable group fails in the
+   * same way.
+   */
   String withCause(GroupRoute route, FailureCode code, String message) {
     String cause = explanation.isEmpty() ? route.finder.trouble() : explanation;
     return code != FailureCode.NO_LEADER || cause.isEmpty() || message.contains(cause)
@@ -394,12 +412,12 @@ public final class Router implements KvService, MvccService, LiveLayout {
         group.members());
   }
 
-  /** The circuit breakers of the current groups. Each has its group's name. */
+  /** Returns the circuit breakers of the current groups. Each has its group's name. */
   public List<CircuitBreaker> breakers() {
     return table.routes().stream().map(route -> route.breaker.breaker()).toList();
   }
 
-  /** Requests in flight, excluding the long polls to the control plane. */
+  /** Returns the number of requests in flight, excluding the long polls to the metadata group. */
   public int inFlight() {
     return table.routes().stream()
         .filter(route -> !GroupView.isMeta(route.name, route.kind))

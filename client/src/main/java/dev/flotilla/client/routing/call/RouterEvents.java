@@ -11,32 +11,37 @@ import dev.flotilla.client.routing.request.RetryReason;
 public interface RouterEvents {
   RouterEvents NONE = new RouterEvents() {};
 
-  /** A request found its group's leader in the cache. */
+  /** Records that a request found its group's leader in the cache. */
   default void leaderCacheHit(int group) {}
 
-  /** A request had to wait for its group's leader to be found. */
+  /** Records that a request had to wait for leader discovery. */
   default void leaderCacheMiss(int group) {}
 
-  /** A node refused a request because it is not the leader or does not own the slot. */
+  /**
+   * Records that a node rejected a request because it is not the leader or does not own the slot.
+   */
   default void redirected(int group) {}
 
   default void retried(int group, RetryReason reason) {}
 
-  /** An attempt of a transaction has to wait for others of this router that have its keys. */
+  /** Records that a transaction attempt must wait for others of this router that hold its keys. */
   default void attemptQueued() {}
 
-  /** A transaction begins to lock or to commit, for the first time or anew. */
+  /** Records the start of a transaction attempt, whether the first or a retry. */
   default void attemptBegun() {}
 
-  /** A transaction was answered. It is also reported to {@link #finished}, as are its steps. */
+  /**
+   * Records the end of a transaction. The transaction and each of its requests are also reported to
+   * {@link #finished}.
+   */
   default void transactionEnded(TxnPath path, KvAnswer answer) {}
 
-  /** A request was answered, after it was sent or waited for a leader. */
+  /** Records the end of a request that was sent or that waited for a leader. */
   default void finished(Op op, GroupAnswer answer, long durationNanos) {}
 
   /**
-   * A request was refused at once, without being sent. Its duration must not count in latency
-   * metrics.
+   * Records that a request was rejected immediately, without being sent. Its duration must not
+   * count in latency metrics.
    */
   default void refused(Op op, KvAnswer.Failed answer) {}
 }

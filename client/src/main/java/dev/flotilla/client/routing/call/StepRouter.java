@@ -9,9 +9,12 @@ import dev.flotilla.client.routing.request.StepRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/** A router as its {@code TxnService} sees it. */
+/**
+ * The view of a {@link Router} that its transaction coordinator uses to send steps (the individual
+ * requests of a two-phase commit or snapshot read).
+ */
 public final class StepRouter {
-  /** Of the requests to one group. */
+  /** The limit on the bytes of the requests in flight to one group. */
   public static final long MAX_IN_FLIGHT_BYTES = GroupRoute.MAX_IN_FLIGHT_BYTES;
 
   private final Router router;
@@ -24,9 +27,7 @@ public final class StepRouter {
     this.maxInFlightPerGroup = maxInFlightPerGroup;
   }
 
-  /**
-   * @param deadlineNanos on the clock of {@link #now}
-   */
+  /** Sends a step and retries it until the deadline, which is on the clock of {@link #now}. */
   public CompletableFuture<GroupAnswer> execute(StepRequest step, long deadlineNanos) {
     return execute(step, deadlineNanos, Persistence.UNTIL_DEADLINE);
   }
@@ -41,16 +42,20 @@ public final class StepRouter {
     return router.slots();
   }
 
+  /** Returns the feature level (the cluster-wide version that enables new formats). */
   public int level() {
     return router.layout().level();
   }
 
-  /** The newest known term of a group; 0 = none. */
+  /** Returns the newest known term of a group, or 0 if none is known. */
   public long term(int group) {
     return router.leaders.term(group);
   }
 
-  /** The router's session with the slot's present owner. */
+  /**
+   * Returns the router's retry session (a client session for deduplication) with the slot's current
+   * owner.
+   */
   public ClientSession sessionOf(int slot) {
     return router.table.ownerOf(slot).session;
   }
@@ -59,7 +64,7 @@ public final class StepRouter {
     return maxInFlightPerGroup;
   }
 
-  /** See {@link Router#distanceNanos}. */
+  /** Returns the round-trip time to the farthest node, or 0 within a data centre. */
   public long distanceNanos() {
     return router.distanceNanos();
   }

@@ -4,13 +4,18 @@ import java.util.Locale;
 
 /** How a transaction was carried out, for metrics. */
 public enum TxnPath {
-  /** It writes, and needs only a Commit. */
+  /** A writing transaction within one group, which commits in one phase. */
   ONE_GROUP,
-  /** It writes, and locks the keys outside its anchor's group. */
+  /**
+   * A writing transaction that uses two-phase commit, and locks the keys outside its primary group.
+   */
   SEVERAL_GROUPS,
-  /** It only reads, and writes to no log. */
+  /** A read-only transaction that writes to no log. */
   SNAPSHOT,
-  /** It only reads, but its keys kept changing or were locked, so it ran like one that writes. */
+  /**
+   * A read-only transaction that fell back to locking, because its keys kept changing or were
+   * locked.
+   */
   LOCKING_SNAPSHOT;
 
   public String text() {

@@ -13,20 +13,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a request waits between two attempts, for how long, and what it reports if the wait never
- * ends. Immutable, so a {@link RouteCall} reads it under its monitor and uses it outside.
+ * The retry state of a request: why it waits between two attempts, for how long, and what it
+ * reports if the wait never ends. Immutable, so a {@link RouteCall} reads it under its monitor and
+ * uses it outside the monitor.
  *
  * <p>A request waits in one of two ways. After a <i>fault</i> it backs off, and has a limited
- * number of attempts. For a <i>handover</i> of its slot, of a locked key or of the leadership it
- * waits until the deadline, and uses up no attempts.
+ * number of attempts. For a <i>handover</i> (a slot migration, the release of a locked key, or a
+ * leadership transfer) it waits until the deadline, and uses up no attempts.
  */
 final class Waiting {
-  /** Of a request whose first attempt has not ended. */
+  /** The state of a request whose first attempt has not ended. */
   static final Waiting NOT_YET = new Waiting(null, "", null);
 
   /**
-   * The reasons that a healthy group gives when it cannot serve a key at present. Each is found by
-   * its failure code, is waited for like a handover, and does not count against a circuit breaker.
+   * The reasons that a healthy group gives when it cannot serve a key at present. Each is
+   * identified by its failure code, is waited for like a handover, and does not count against a
+   * circuit breaker.
    */
   private static final Set<RetryReason> OF_A_KEY =
       EnumSet.of(RetryReason.WRONG_SHARD, RetryReason.SLOT_MOVING, RetryReason.KEY_LOCKED);
@@ -48,7 +50,7 @@ final class Waiting {
   private final @Nullable RetryReason reason;
   private final String detail;
 
-  /** Counts the faults at the present group; null before the first. */
+  /** Counts the faults at the current group, or is null before the first fault. */
   private final Retry.@Nullable AsyncContext<RetryReason> faults;
 
   private Waiting(
@@ -60,7 +62,7 @@ final class Waiting {
     this.faults = faults;
   }
 
-  /** The reason to wait that a state machine's answer gives; null = the answer is final. */
+  /** Returns the retry reason in a state machine's response, or null if the response is final. */
   static @Nullable RetryReason reasonIn(GroupAnswer answer) {
     if (answer instanceof KvAnswer.Failed failed) {
       for (RetryReason reason : OF_A_KEY) {
@@ -72,7 +74,10 @@ final class Waiting {
     return null;
   }
 
-  /** The time without an answer until a request checks its leader, for the first time or again. */
+  /**
+   * Returns how long a request waits for a response before its first or next search for a newer
+   * leader.
+   */
   static long untilCheckNanos(Op op, boolean again, long distanceNanos) {
     if (op == Op.MVCC_WATCH) {
       return POLL_CHECK_NANOS;
@@ -90,35 +95,38 @@ final class Waiting {
     return new Waiting(next, nextDetail, faults == null ? retries.begin() : faults);
   }
 
-  /** Each group grants its own attempts. */
+  /** Returns the state for a new group, where the attempt count starts over. */
   Waiting atAnotherGroup() {
     return new Waiting(reason, detail, null);
   }
 
-  /** Whether the request waits for its key, which says nothing about the group's health. */
+  /** Returns whether the request waits for its key, which says nothing about the group's health. */
   boolean isForKey() {
     return OF_A_KEY.contains(reason);
   }
 
   /**
-   * Resumes the request after a pause for a handover, or leaves it to its deadline. The pause grows
-   * with the wait so far: a short handover adds little, and a stuck one causes little load.
+   * Resumes the request after a pause for a handover, or lets it time out if the deadline is near.
+   * The pause grows with the wait so far: a short handover adds little, and a stuck one causes
+   * little load.
    */
   static void pause(
       Router router, GroupRoute group, long startNanos, long deadlineNanos, Runnable resume) {
     long pauseNanos =
         Math.clamp(
             (router.now() - startNanos) / 8, MIN_HANDOVER_PAUSE_NANOS, MAX_HANDOVER_PAUSE_NANOS);
-    // An attempt just before the deadline would only turn a certain outcome into an unknown one.
+    // An attempt just before the deadline would time out, turning a definite failure into an
+    // unknown outcome.
     if (deadlineNanos - router.now() > 2 * pauseNanos + 2 * group.distance.nanos(router.now())) {
       router.timer.after(pauseNanos, resume);
     }
   }
 
   /**
-   * Counts the fault of {@link #afterFault}, and resumes the request at once or after a back-off.
+   * Counts the fault of {@link #afterFault}, and resumes the request immediately or after a
+   * back-off.
    *
-   * @param termTried of the leader that the failed attempt went to
+   * @param termTried the term of the leader that the failed attempt went to
    * @param needsLeader false when any replica may answer
    * @return false when no attempt is left, and the request is not resumed
    */
@@ -131,7 +139,7 @@ final class Waiting {
     router.events.retried(group, fault);
     Leader known = router.leaders.get(group);
     boolean newer = known != null && known.term() > termTried;
-    // Without a known leader no back-off is needed: the finder pauses between its rounds.
+    // Without a known leader no back-off is needed: leader discovery pauses between its rounds.
     boolean finderWaits = known == null && needsLeader;
     if (newer || finderWaits) {
       resume.run();
@@ -141,12 +149,15 @@ final class Waiting {
     return true;
   }
 
-  /** What to report at the deadline. Before its first attempt a request waits for a leader. */
+  /**
+   * Returns the reason to report at the deadline. Before its first attempt a request waits for a
+   * leader.
+   */
   RetryReason reasonAtDeadline() {
     return reason == null ? RetryReason.REDIRECTED : reason;
   }
 
-  /** What to report when no attempts or no retry budget are left. */
+  /** Returns the reason to report when no attempts or no retry budget are left. */
   RetryReason reasonToGiveUp() {
     return reason == null ? RetryReason.OVERLOADED : reason;
   }

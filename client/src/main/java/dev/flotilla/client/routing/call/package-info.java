@@ -1,5 +1,6 @@
 /**
- * The router, which sends each request to its group's leader and retries it with the same number.
+ * Leader routing with exactly-once retries, based on Raft's client sessions. The router sends each
+ * request to its group's leader and retries it with the same sequence number.
  *
  * <p>Internal: may change at any time.
  */

@@ -12,17 +12,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Circuit breaker of one group. It counts whole requests, not attempts, because a failover takes a
- * few attempts and is no reason to refuse requests. A failure is a request without an answer for
- * {@code TIMEOUT}. Redirects, refused slots and overload come from a live group and count as
- * neither success nor failure.
+ * The circuit breaker of one group. It counts whole requests, not attempts, because a failover
+ * takes a few attempts and is no reason to refuse requests. A failure is a request without an
+ * answer for {@code TIMEOUT}. Redirects, wrong-shard errors and overload come from a live group and
+ * count as neither success nor failure.
  *
  * <p>After {@code OPEN_TIME} an open breaker lets a few probes through, then one more per {@code
  * OPEN_TIME}; the first answer closes it. The first probes alone are not enough: they may wait
  * until their deadline for a node that is gone, while the group has already recovered.
  */
 public final class GroupBreaker {
-  /** Number of last requests that are evaluated. */
+  /** The number of recent requests in the sliding window. */
   static final int WINDOW = 64;
 
   static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -56,7 +56,8 @@ public final class GroupBreaker {
   }
 
   /**
-   * Whether a request may be sent. If so, call exactly one of the next three methods afterwards.
+   * Returns whether a request may be sent. If so, call exactly one of {@link #succeeded}, {@link
+   * #failed} and {@link #inconclusive} afterwards.
    */
   public boolean permits() {
     if (breaker.tryAcquirePermission()) {
@@ -95,7 +96,10 @@ public final class GroupBreaker {
     }
   }
 
-  /** The request got no answer. Counts as a failure only after {@code TIMEOUT}. */
+  /**
+   * Records a request without a response, which counts as a failure only if it lasted {@code
+   * TIMEOUT}.
+   */
   public void failed(long durationNanos) {
     if (durationNanos >= TIMEOUT.toNanos()) {
       successesInARow.set(0);
@@ -105,7 +109,7 @@ public final class GroupBreaker {
     }
   }
 
-  /** The result says nothing about the group's health. */
+  /** Records a result that says nothing about the group's health. */
   public void inconclusive() {
     breaker.releasePermission();
   }

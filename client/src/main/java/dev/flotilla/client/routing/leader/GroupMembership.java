@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A configured address takes precedence over a reported one, which may be outdated or reachable
  * only by other members.
  *
- * <p>One hinted leader that is not in the known membership is kept too.
+ * <p>The last node that a redirect named as leader (the hinted leader) is kept too, if it is not a
+ * known member.
  *
  * <p>Thread-safe.
  */
 public final class GroupMembership {
-  /** Larger memberships are ignored. */
+  /** The size above which a reported membership is ignored. */
   public static final int MAX_MEMBERS = 64;
 
   private static final Pattern ADDRESS = Pattern.compile("\\S{1,255}:[1-9][0-9]{0,4}");
@@ -38,6 +39,8 @@ public final class GroupMembership {
       List<Member> members, long term, long index, @Nullable Member hintedLeader) {}
 
   /**
+   * Creates a membership from the configuration.
+   *
    * @param onChange called after every change of {@link #allKnown}, on the thread that caused it
    */
   public GroupMembership(List<Member> configured, Runnable onChange) {
@@ -49,7 +52,10 @@ public final class GroupMembership {
     this.state = new State(this.configured, 0, -1, null);
   }
 
-  /** Of a group that was created after the configuration was read. Its addresses may change. */
+  /**
+   * Creates the membership of a group that was added after the configuration was read. Later
+   * reports may change its addresses.
+   */
   public static GroupMembership reported(List<Member> first, Runnable onChange) {
     GroupMembership membership = new GroupMembership(first, onChange);
     membership.configured = List.of();
@@ -57,8 +63,8 @@ public final class GroupMembership {
   }
 
   /**
-   * Adopts a new configuration. The membership stays, because the configuration may be older, and
-   * takes the new addresses. Does not call {@code onChange}.
+   * Adopts the addresses of a new configuration, but keeps the membership, because the
+   * configuration may be older. Does not call {@code onChange}.
    */
   public synchronized void reconfigure(List<Member> members) {
     configured = List.copyOf(members);
@@ -70,7 +76,7 @@ public final class GroupMembership {
     state = new State(moved, now.term, now.index, now.hintedLeader);
   }
 
-  /** The members and the hinted leader, ascending by id. */
+  /** Returns the members and the hinted leader, ascending by id. */
   public List<Member> members() {
     State now = state;
     if (now.hintedLeader == null) {
@@ -83,8 +89,8 @@ public final class GroupMembership {
   }
 
   /**
-   * The members and those of the configuration, which may be former members. Used when no member
-   * answers: a former member knows at least the change that removed it.
+   * Returns the members and those of the configuration, which may be former members. Used when no
+   * member answers: a former member knows at least the change that removed it.
    */
   public List<Member> allKnown() {
     Map<Integer, Member> all = new TreeMap<>();
@@ -93,7 +99,7 @@ public final class GroupMembership {
     return List.copyOf(all.values());
   }
 
-  /** Whether requests for the group may be sent to the node. */
+  /** Returns whether requests for the group may be sent to the node. */
   public boolean has(int node) {
     State now = state;
     for (Member member : now.members) {
@@ -133,7 +139,10 @@ public final class GroupMembership {
         || (reported.getTerm() == now.term && reported.getIndex() < now.index);
   }
 
-  /** Empty when the list is invalid. Members without a known address are left out. */
+  /**
+   * Decodes the members, omitting those without a known address. Returns an empty list if the
+   * report is invalid.
+   */
   private List<Member> members(Members reported) {
     if (reported.getMembersCount() > MAX_MEMBERS) {
       return List.of();
@@ -165,7 +174,7 @@ public final class GroupMembership {
     return "";
   }
 
-  /** A rough check; connecting does the full one. */
+  /** Checks the syntax roughly. The address is fully validated on connecting. */
   private static boolean isAddress(String text) {
     return ADDRESS.matcher(text).matches();
   }

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderCache {
   private static final int NO_LEADER = 0;
 
-  /** Far more than a cluster has. The entries of removed groups are evicted beyond it. */
+  /**
+   * The cache's capacity, far above a cluster's group count. It bounds the entries of removed
+   * groups.
+   */
   private static final int MAX_GROUPS = 1 << 15;
 
   private final Cache<Integer, Leader> leaders;
@@ -34,7 +37,7 @@ public final class LeaderCache {
     return leader == null || leader.node() == NO_LEADER ? null : leader;
   }
 
-  /** The term of the newest leader known; 0 = none. */
+  /** Returns the term of the newest known leader, or 0 if none is known. */
   public long term(int group) {
     Leader leader = leaders.getIfPresent(group);
     return leader == null ? 0 : leader.term();

@@ -17,15 +17,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a group's leader by sending a linearizable read to all members at once. Only a leader with
- * a quorum can answer it, so an answer is proof, while a hint may be outdated. After a round
+ * Finds a group's leader by sending a linearizable read to all members concurrently. Only a leader
+ * with a quorum can answer it, so an answer is proof, while a hint may be outdated. After a round
  * without a result, former members are queried too.
  *
  * <p>At most one round per group runs at a time, however many requests wait for it. The pause
  * between rounds grows while they find no leader. Rounds run only on demand.
  */
 public final class LeaderFinder {
-  /** Any key works: an answer proves leadership even if the group does not own the key's slot. */
+  /**
+   * The query sent to each member. Any key works: an answer proves leadership even if the group
+   * does not own the key's slot.
+   */
   private static final ByteString PROBE =
       Query.newBuilder()
           .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8("?")))
@@ -38,8 +41,9 @@ public final class LeaderFinder {
   private static final int REPLY_TIMEOUT_MILLIS = 1_000;
 
   /**
-   * After this many rounds without a leader, the group counts as unreachable. A distant group gets
-   * more rounds instead of longer ones, which would find the successor of a silent leader later.
+   * The number of failed rounds after which the group counts as unreachable. A group at another
+   * site gets more rounds rather than longer ones, which would delay finding the successor of an
+   * unresponsive leader.
    */
   private static final int UNREACHABLE_ROUNDS = 4;
 
@@ -51,7 +55,7 @@ public final class LeaderFinder {
   private final RouterEnvironment environment;
   private final Runnable onUnreachable;
 
-  /** Why the last round found no leader; empty = nothing unusual, such as an election. */
+  /** Why the last round found no leader, or empty for an ordinary cause such as an election. */
   private volatile String trouble = "";
 
   private volatile boolean wentBack;
@@ -108,7 +112,10 @@ public final class LeaderFinder {
     return trouble;
   }
 
-  /** With jitter, so that balancers that lost the same leader do not query in step. */
+  /**
+   * Returns the pause between rounds, with jitter so that balancers that lost the same leader do
+   * not query in lockstep.
+   */
   private long pause() {
     long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
     return full / 2 + environment.random().nextLong(full / 2 + 1);
@@ -148,7 +155,8 @@ public final class LeaderFinder {
     private void onReply(GroupView.Member member, Reply reply) {
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
         if (reply.getTerm() < termAtStart) {
-          // No quorum confirms an old leader after a newer one was elected, within one history.
+          // No quorum confirms an old leader after a newer one was elected, so the cluster must
+          // have been recreated or restored.
           trouble =
               ("its term went back from %d to %d, so the cluster was created anew or restored from"
                       + " a copy; connect again, or restart the balancer")
@@ -185,7 +193,10 @@ public final class LeaderFinder {
       }
     }
 
-    /** From afar, the proof comes after its own round, and then ends a later one. */
+    /**
+     * Ends the round successfully. A reply from another site may arrive after its round has timed
+     * out, and then ends the current round instead.
+     */
     private void found() {
       Round current = this;
       if (distance.nanos(environment.ticker().nanoTime()) > 0) {

@@ -1,6 +1,6 @@
 /**
- * What is known of one group: its members, its leader, and whether it answers. Nothing here knows a
- * caller's request.
+ * Leader discovery, membership tracking and a circuit breaker for each Raft group. Nothing here
+ * depends on a caller's request.
  *
  * <p>Internal: may change at any time.
  */

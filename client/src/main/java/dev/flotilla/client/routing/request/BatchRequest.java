@@ -13,17 +13,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that travel as one command, {@code Batch} of kv.proto. The answer is {@link Results}, or a
- * failure that holds for all of them.
+ * Independent writes that are sent as one command, {@code Batch} in kv.proto. The response is
+ * {@link Results}, or a failure that applies to all writes.
  *
- * @param sessionSlot holds the session that makes the command exactly-once, so a retry follows it
+ * @param sessionSlot the slot that stores the command's retry session (a client session for
+ *     deduplication), and by which retries are therefore routed
  */
 public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int bytes)
     implements GroupRequest<GroupAnswer> {
 
-  /**
-   * @param results one for each write
-   */
+  /** The response to a batch, with one result for each write. */
   public record Results(int group, long term, List<CommandResult> results) implements GroupAnswer {}
 
   @Override
@@ -46,7 +45,7 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
     return KvRequest.Consistency.LINEARIZABLE;
   }
 
-  /** One slot that moves must not hold up the writes to all others. */
+  /** Returns false, because one migrating slot must not delay the writes to all others. */
   @Override
   public boolean waitsForMove() {
     return false;

@@ -7,7 +7,10 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.proto.client.v1.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** Passes a raw request and its answer through unchanged. */
+/**
+ * Adapts a {@link RawRequest} to the router, passing the bytes of the request and the response
+ * through unchanged.
+ */
 public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer> {
   @Override
   public int group(SlotTable slots) {

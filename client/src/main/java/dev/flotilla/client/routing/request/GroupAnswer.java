@@ -4,13 +4,16 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 
 /** The result of a request to a group. */
 public interface GroupAnswer {
-  /** The group that answered or was addressed; 0 = none. */
+  /** Returns the id of the group that responded or was addressed, or 0 if there is none. */
   int group();
 
-  /** The term of the leader that answered, otherwise the newest known; 0 = none. */
+  /**
+   * Returns the term of the leader that responded, otherwise the newest known term, or 0 if none is
+   * known.
+   */
   long term();
 
-  /** The outcome; by default the request took effect or was read. */
+  /** Returns whether the request took effect. By default it did, or the read succeeded. */
   default OutcomeCode outcome() {
     return OutcomeCode.APPLIED;
   }

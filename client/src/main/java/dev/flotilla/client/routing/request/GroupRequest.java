@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param <A> the answer type, which includes {@link KvAnswer.Failed}
  */
 public interface GroupRequest<A extends GroupAnswer> {
-  /** The group that serves the request under this table. */
+  /** Returns the group that serves the request under this slot table. */
   int group(SlotTable slots);
 
   Op op();
@@ -23,15 +23,18 @@ public interface GroupRequest<A extends GroupAnswer> {
     return op().command();
   }
 
-  /** Whether the router gives it a number of its own session, unless the caller has one. */
+  /**
+   * Returns whether the router must assign a sequence number for deduplication if the caller
+   * supplied none.
+   */
   default boolean needsNumber() {
     return command();
   }
 
-  /** Whether the answer may have more than {@link KvRequest#INLINE_BYTES}. */
+  /** Returns whether the answer may have more than {@link KvRequest#INLINE_BYTES}. */
   boolean largeAnswer();
 
-  /** Size of the keys and values, for the limit on requests in flight. */
+  /** Returns the size of the keys and values, which counts against the in-flight limit. */
   int bytes();
 
   KvRequest.Consistency consistency();
@@ -44,28 +47,36 @@ public interface GroupRequest<A extends GroupAnswer> {
     };
   }
 
-  /** The log index that a replica must have applied before it answers a stale query. */
+  /** Returns the log index that a replica must have applied before it answers a stale query. */
   default long minIndex() {
     return 0;
   }
 
-  /** Whether it is a stale read that a replica should answer in place of a distant leader. */
+  /**
+   * Returns whether this is a stale read that a nearby replica should serve instead of a leader at
+   * another site.
+   */
   default boolean prefersNearReplica() {
     return false;
   }
 
-  /** Whether it waits for a slot that moves, even if it has certainly had no effect so far. */
+  /**
+   * Returns whether the request waits for a slot migration to end, even if it has certainly had no
+   * effect so far.
+   */
   default boolean waitsForMove() {
     return true;
   }
 
   /**
-   * @param identity required for commands
+   * Encodes the request for the state machine.
+   *
+   * @param identity the client id and sequence number, required for commands
    */
   ByteString encode(@Nullable CallerIdentity identity);
 
   /**
-   * The bytes for the next attempt, after one has met a lock.
+   * Returns the bytes for the next attempt, after an attempt found its key locked.
    *
    * @param sent the bytes of the last attempt
    */
@@ -73,10 +84,10 @@ public interface GroupRequest<A extends GroupAnswer> {
     return sent;
   }
 
-  /** Reads a reply whose outcome is APPLIED. */
+  /** Decodes a reply whose outcome is APPLIED. */
   A decode(int group, Reply reply) throws IOException;
 
-  /** The same, with a failure in place of the exception. */
+  /** Like {@link #decode}, but returns a failure instead of throwing. */
   default A answerIn(int group, Reply reply) {
     try {
       return decode(group, reply);
@@ -88,10 +99,11 @@ public interface GroupRequest<A extends GroupAnswer> {
     }
   }
 
-  /** The answer to report when an earlier copy of the command may still take effect. */
+  /** Returns the response to report when an earlier copy of the command may still take effect. */
   default A afterDoubt(A answer) {
     return answer;
   }
 
+  /** Returns the failure as this request's response type. */
   A failed(KvAnswer.Failed failure);
 }

@@ -16,9 +16,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to a group with one ordered keyspace.
+ * Routes and encodes a request to a keyspace (an etcd-compatible MVCC store in one Raft group), and
+ * decodes the response.
  *
- * @param level of the cluster
+ * @param level the cluster's feature level (the cluster-wide version that enables new formats)
  */
 public record KeyspaceRequest(MvccRequest request, int level) implements GroupRequest<MvccAnswer> {
   @Override
@@ -57,7 +58,10 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
     return request instanceof MvccRequest.Read read ? read.minIndex() : 0;
   }
 
-  /** Not the reads of watches, which should learn of a change as soon as the leader has it. */
+  /**
+   * Returns true for stale reads except those of watches, which should see a change as soon as the
+   * leader has it.
+   */
   @Override
   public boolean prefersNearReplica() {
     return request instanceof MvccRequest.Read read
@@ -93,9 +97,9 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
   }
 
   /**
-   * A positive id that no cluster has had, not even one that this one was copied from: client ids
-   * are random. Every attempt of the command gets the same one, and it does not reveal the client
-   * id.
+   * Derives a positive lease id from the command's identity. Client ids are random, so no cluster
+   * has used the id, not even one that this cluster was copied from. Every attempt of the command
+   * gets the same id, which does not reveal the client id.
    */
   private static long leaseId(CallerIdentity identity) {
     ByteBuffer command =

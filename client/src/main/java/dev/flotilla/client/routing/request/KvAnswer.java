@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The result of a request to a group of the sharded store. */
 public sealed interface KvAnswer extends GroupAnswer {
-  /** The answer that a group's result of a command stands for. */
+  /** Converts a state machine's command result to a response. */
   static KvAnswer of(int group, long term, CommandResult result) {
     return SlotRequest.decodeCommand(group, term, result);
   }
@@ -23,7 +23,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   /**
    * A write took effect, or found no key to change.
    *
-   * @param result as the group gave it; the operation's message says which fields it fills
+   * @param result the state machine's result; kv.proto documents which fields each operation sets
    */
   record Written(int group, long term, CommandResult result) implements KvAnswer {
     public Written(int group, long term, long revision, boolean existed) {
@@ -42,7 +42,7 @@ public sealed interface KvAnswer extends GroupAnswer {
               .build());
     }
 
-    /** The key's revision from now on; 0 when it was absent and still is. */
+    /** Returns the key's revision after the write, or 0 if the key was and remains absent. */
     public long revision() {
       return result.getRevision();
     }
@@ -55,14 +55,14 @@ public sealed interface KvAnswer extends GroupAnswer {
   /**
    * A write took effect and returned the value.
    *
-   * @param revision of the returned value
+   * @param revision the revision of the returned value
    */
   record Returned(int group, long term, long revision, ByteString value) implements KvAnswer {}
 
   /**
-   * A write had no effect because the counter would leave its bounds or 64 bits.
+   * A write had no effect because the counter would leave its bounds or overflow 64 bits.
    *
-   * @param revision the key's, 0 when absent
+   * @param revision the key's revision, or 0 if the key is absent
    * @param value the counter's current value
    */
   record OutOfBounds(int group, long term, long revision, long value) implements KvAnswer {
@@ -73,9 +73,9 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * The condition did not hold; no effect.
+   * A write had no effect because its condition did not hold.
    *
-   * @param revision the key's, 0 when absent
+   * @param revision the key's revision, or 0 if the key is absent
    */
   record ConditionFailed(int group, long term, long revision) implements KvAnswer {
     @Override
@@ -89,9 +89,9 @@ public sealed interface KvAnswer extends GroupAnswer {
    *
    * @param value empty when it exceeds the request's {@code maxValueBytes}
    * @param valueBytes size of the stored value
-   * @param expiresAtMillis on the group's clock, 0 = never
+   * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
    * @param clockMillis the group's clock
-   * @param changeRevision of the last change of its value or its expiry
+   * @param changeRevision the revision of the last change to the value or the expiry
    */
   record Found(
       int group,
@@ -104,7 +104,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       long changeRevision)
       implements KvAnswer {
 
-    /** A key whose expiry has not changed since its value did. */
+    /** Creates the response for a key whose expiry has not changed since its value was written. */
     public Found(
         int group,
         long term,
@@ -116,7 +116,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       this(group, term, revision, value, valueBytes, expiresAtMillis, clockMillis, revision);
     }
 
-    /** Whether {@code value} is the stored value. */
+    /** Returns whether {@code value} is the stored value, and was not omitted for its size. */
     public boolean complete() {
       return value.size() == valueBytes;
     }
@@ -125,19 +125,20 @@ public sealed interface KvAnswer extends GroupAnswer {
   record Absent(int group, long term) implements KvAnswer {}
 
   /**
-   * A transaction took effect, or a snapshot was read.
+   * A transaction committed, or a read-only transaction succeeded.
    *
-   * @param group that of its first key
-   * @param results one for each operation; none from a session that kept only the outcome
+   * @param group the group of the first key
+   * @param results one result for each operation, or none for a deduplicated retry of which only
+   *     the outcome was stored
    */
   record Committed(int group, long term, List<CommandResult> results) implements KvAnswer {
-    /** The size of all values that it returns. */
+    /** Returns the total size of the values in the results. */
     public int valueBytes() {
       return results.stream().mapToInt(result -> result.getValue().size()).sum();
     }
 
     /**
-     * A result in the form that its operation has outside a transaction. A check is {@link
+     * Returns a result in the form that its operation has outside a transaction. A check is {@link
      * Written}. The clock of a {@link Found} is 0, so its expiry is the time that was left.
      */
     public KvAnswer answer(int index, Command op) {
@@ -173,7 +174,8 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * A transaction with a claim had no effect, because an older batch claims a key that it writes.
+   * A transaction had no effect, because an older batch of commands has reserved a key that it
+   * writes. Only a transaction that itself carries a reservation gets this response.
    */
   record Claimed(int group, long term) implements KvAnswer {
     @Override
@@ -185,12 +187,12 @@ public sealed interface KvAnswer extends GroupAnswer {
   /**
    * A page of keys, in ascending order.
    *
-   * @param group 0 = several
-   * @param next where the next page begins; null = this is the last one
-   * @param epoch of the group's last move; 1 before the first
-   * @param frozen whether keys are left out because a move is handing their slots over
-   * @param messagesPerDelete of a page of names: how many messages the delete of one of its keys is
-   *     likely to send to a watcher
+   * @param group the group that listed the keys, or 0 if the page merges several
+   * @param next the key at which the next page begins, or null on the last page
+   * @param epoch the slot table version of the group's last slot migration, or 1 before the first
+   * @param frozen whether keys are omitted because a migration is handing their slots over
+   * @param messagesPerDelete in a names-only page, the number of messages that deleting one of its
+   *     keys is likely to send to a watcher
    */
   record Keys(
       int group,
@@ -201,27 +203,31 @@ public sealed interface KvAnswer extends GroupAnswer {
       boolean frozen,
       int messagesPerDelete)
       implements KvAnswer {
-    /** A page that no move affects. */
+    /** Creates a page that no slot migration affects. */
     public Keys(int group, long term, List<Key> keys, @Nullable ByteString next) {
       this(group, term, keys, next, 1, false, 0);
     }
   }
 
-  /** What a {@link KvRequest.Sizes} has counted. */
+  /** The key sizes summed by a {@link KvRequest.Sizes} request. */
   record Sums(int group, long term, SizeSums sums) implements KvAnswer {}
 
   /** A group's key counters. {@code epoch} and {@code frozen} are as in {@link Keys}. */
   record Counted(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
       implements KvAnswer {}
 
-  /** A page of the hashes that have fields to remove. */
+  /** A page of the Redis hashes that have expired fields to remove. */
   record Due(int group, long term, DueKeyPage page) implements KvAnswer {}
 
   /**
-   * @param sizeBytes of the value
-   * @param expiresAtMillis on the group's clock, 0 = never
-   * @param value null when it was not asked for, is too large for a list, or is no string
-   * @param collectionBytes with the name and the parts; 0 for a string, and from release 0.4
+   * A key listed by a scan.
+   *
+   * @param sizeBytes the size of the value
+   * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
+   * @param value the value, or null if it was not requested, is too large for a scan, or is not a
+   *     string
+   * @param collectionBytes the size of a collection, including its name and sub-records; 0 for a
+   *     string and in responses from release 0.4
    */
   record Key(
       ByteString name,
@@ -231,7 +237,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       @Nullable ByteString value,
       ValueType type,
       long collectionBytes) {
-    /** A string. */
+    /** Creates the entry of a string key. */
     public Key(
         ByteString name,
         long revision,
@@ -250,7 +256,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    * The state machine gave no answer, or refused the request.
    *
    * @param outcome never {@link OutcomeCode#APPLIED}
-   * @param message one sentence
+   * @param message a one-sentence explanation
    */
   record Failed(int group, long term, FailureCode code, OutcomeCode outcome, String message)
       implements KvAnswer, MvccAnswer, RawAnswer {
@@ -262,7 +268,10 @@ public sealed interface KvAnswer extends GroupAnswer {
       return notApplied(group, term, FailureCode.WRONG_TYPE, ValueTypes.wrongType(type));
     }
 
-    /** The answer is missing or unreadable. A command may have taken effect; a query has none. */
+    /**
+     * Returns the failure for a missing or unreadable response. A command may then have taken
+     * effect, whereas a query has none.
+     */
     public static Failed unanswered(
         int group, long term, FailureCode code, boolean command, String message) {
       return new Failed(
@@ -271,11 +280,11 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   enum OutcomeCode {
-    /** It took effect, or the read was answered. */
+    /** The request took effect, or the read was answered. */
     APPLIED,
-    /** It had no effect and never will. It is safe to send again. */
+    /** The request had no effect and never will. It is safe to send again. */
     NOT_APPLIED,
-    /** It may have taken effect, or may still do so. */
+    /** The request may have taken effect, or may still do so. */
     UNKNOWN;
 
     private final String text = name().toLowerCase(Locale.ROOT);
@@ -284,7 +293,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       return this == UNKNOWN;
     }
 
-    /** The name used in responses and metrics. */
+    /** Returns the name used in responses and metrics. */
     public String text() {
       return text;
     }
@@ -298,26 +307,34 @@ public sealed interface KvAnswer extends GroupAnswer {
     TOO_LARGE(false),
     /** An add to a value that is not a number. */
     NOT_A_NUMBER(false),
-    /** The operation needs a string, and the key is typed. The message names its type. */
+    /**
+     * The operation needs a string, but the key holds a Redis collection. The message names its
+     * type.
+     */
     WRONG_TYPE(false),
-    /** The write would add bytes under a prefix whose quota is full. The message names it. */
+    /**
+     * The write would add bytes under a prefix whose quota is full. The message names the quota.
+     */
     QUOTA_EXCEEDED(false),
     /** A limit is exceeded. */
     OVERLOADED(true),
     /** No leader answered. */
     NO_LEADER(true),
     TIMEOUT(true),
-    /** The group does not own the slot, also after retries. */
+    /** The group does not own the slot, even after retries. */
     WRONG_SHARD(true),
-    /** The slot was still on its way to another group at the deadline. */
+    /** The slot was still migrating to another group at the deadline. */
     SLOT_MOVING(true),
     /** Transactions held a key until the deadline. */
     KEY_LOCKED(true),
-    /** The state machine no longer knows whether this (client, seq) took effect. */
+    /**
+     * The state machine no longer knows whether the command with this client id and sequence number
+     * took effect.
+     */
     SESSION_EXPIRED(false),
     /** The group cannot serve the request now; the message gives the reason. */
     UNAVAILABLE(true),
-    /** A bug. */
+    /** An internal error, which indicates a bug. */
     INTERNAL(false);
 
     private final boolean retryable;
@@ -326,7 +343,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       this.retryable = retryable;
     }
 
-    /** Whether the same request may succeed later. */
+    /** Returns whether the same request may succeed later. */
     public boolean retryable() {
       return retryable;
     }

@@ -26,25 +26,27 @@ import org.jspecify.annotations.Nullable;
  * a message of kv.proto that passes through unchanged; its {@link Operation} describes it.
  */
 public sealed interface KvRequest {
-  /** Every read may ask for a value of this size without reserving memory for it. */
+  /** The value size that every read may request without reserving memory. */
   int INLINE_BYTES = 16 << 10;
 
   Op op();
 
-  /** The keys that the caller needs rights for. */
+  /** Returns the keys for which the caller needs permissions. */
   List<KeyUse> uses();
 
-  /** Whether the operation may change state. */
+  /** Returns whether the operation may change state. */
   default boolean command() {
     return op().command();
   }
 
-  /** Whether the answer may have more than {@link #INLINE_BYTES}. */
+  /** Returns whether the answer may have more than {@link #INLINE_BYTES}. */
   default boolean largeAnswer() {
     return false;
   }
 
-  /** Whether it is a write whose answer has no value, so that many can share a command. */
+  /**
+   * Returns whether this is a write whose answer has no value, so that many can share a command.
+   */
   default boolean combinable() {
     return false;
   }
@@ -53,7 +55,7 @@ public sealed interface KvRequest {
   sealed interface OnKey extends KvRequest {
     ByteString key();
 
-    /** The size of the value that it carries. */
+    /** Returns the size of the value in the request. */
     default int valueBytes() {
       return 0;
     }
@@ -62,7 +64,8 @@ public sealed interface KvRequest {
   /**
    * A command on one key.
    *
-   * @param message without an identity: the router or the {@code CallOptions} supply one
+   * @param message the command without a client id and sequence number, which the router or the
+   *     {@code CallOptions} supply
    */
   record Write(Command message) implements OnKey {
     public Write {
@@ -135,7 +138,10 @@ public sealed interface KvRequest {
       return QueryOperation.of(message);
     }
 
-    /** A larger value is left out of the answer, which then gives its size. 0 = no value. */
+    /**
+     * Returns the size above which the response gives only the value's size. A limit of 0 requests
+     * no value.
+     */
     public int maxValueBytes() {
       return operation().maxValueBytes(message);
     }
@@ -165,7 +171,10 @@ public sealed interface KvRequest {
     }
   }
 
-  /** Without a key, a message would have no slot, and would pass the check of rights unseen. */
+  /**
+   * Rejects a message without a key, which would have no slot and would bypass the permission
+   * check.
+   */
   private static void requireOnKey(Operation<?> operation) {
     if (!operation.isOnKey()) {
       throw new IllegalArgumentException("not an operation on one key: " + operation.text());
@@ -173,30 +182,32 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Operations on any keys that take effect at one instant, or not at all. One without writes is a
-   * <i>snapshot</i>. The answer is {@link KvAnswer.Committed}, {@link KvAnswer.OpFailed} or {@link
-   * KvAnswer.Failed}.
+   * Operations on any keys that take effect atomically. A transaction without writes is a
+   * <i>snapshot</i>. The response is {@link KvAnswer.Committed}, {@link KvAnswer.OpFailed} or
+   * {@link KvAnswer.Failed}.
    *
-   * @param ops without identities: one number covers the whole transaction
-   * @param maxValueBytes of all values that a snapshot returns; see {@link #needsMoreRoom}
-   * @param outcomeOnly the session keeps no results, so a repeated request gets none. In return the
-   *     transaction may have {@link TxnLimits#MAX_OPS} operations
-   * @param claim without writes, it claims its keys. With writes, it gives way to older claims: the
-   *     answer may be {@link KvAnswer.Claimed}
+   * @param ops the operations, without sequence numbers: one number covers the whole transaction
+   * @param maxValueBytes the limit on all values that a snapshot returns; see {@link
+   *     #needsMoreRoom}
+   * @param outcomeOnly whether no results are stored for deduplication, so that a retry gets none.
+   *     In return the transaction may have {@link TxnLimits#MAX_OPS} operations
+   * @param claim the reservation ("claim" on the wire) of a batch of commands that reads keys in
+   *     order to write them. A snapshot reserves its keys. A transaction with writes yields to
+   *     older reservations, so the response may be {@link KvAnswer.Claimed}
    */
   record Txn(
       List<Command> ops, int maxValueBytes, boolean outcomeOnly, Mode mode, @Nullable Claim claim)
       implements KvRequest {
     public enum Mode {
-      /** It waits for the router's other transactions on its keys. */
+      /** The transaction waits for the router's other transactions on the same keys. */
       QUEUED,
-      /** Its caller orders the transactions that share keys. */
+      /** The caller orders the transactions that share keys. */
       ORDERED,
-      /** See {@link #looseRead}. */
+      /** A read that is atomic only within each group; see {@link #looseRead}. */
       LOOSE,
-      /** See {@link #endClaims}. */
+      /** Releases reservations; see {@link #endClaims}. */
       END_CLAIMS,
-      /** See {@link #looseReadInTurn}. */
+      /** Like {@link #LOOSE}, but yields to earlier reservations; see {@link #looseReadInTurn}. */
       LOOSE_IN_TURN
     }
 
@@ -215,25 +226,35 @@ public sealed interface KvRequest {
       this(ops, TxnLimits.MAX_BYTES, false);
     }
 
-    /** A transaction or snapshot of the largest size, which does not wait for others' turns. */
+    /**
+     * Creates a transaction or snapshot with the largest size limits, which bypasses the router's
+     * queue.
+     */
     public static Txn ordered(List<Command> ops, @Nullable Claim claim) {
       return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, claim);
     }
 
     /**
-     * Reads each group at an instant of its own, in one round. Where a group's answer is full, a
-     * result has fewer parts than were asked for, or the status VALUE_TOO_LARGE.
+     * Creates a single-round read that is atomic only within each group. If a group's response is
+     * full, a result has fewer parts (sub-records of a key) than requested, or the status
+     * VALUE_TOO_LARGE.
      */
     public static Txn looseRead(List<Command> reads, @Nullable Claim claim) {
       return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE, claim);
     }
 
-    /** The same, but the answer is {@link KvAnswer.Claimed} while another batch is ahead. */
+    /**
+     * Like {@link #looseRead}, but the response is {@link KvAnswer.Claimed} while another batch's
+     * reservation is ahead.
+     */
     public static Txn looseReadInTurn(List<Command> reads, Claim claim) {
       return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE_IN_TURN, claim);
     }
 
-    /** Ends a batch's claims in the groups of these reads. The answer has no results. */
+    /**
+     * Creates a request that releases a batch's reservations in the groups of these reads. The
+     * response has no results.
+     */
     public static Txn endClaims(List<Command> reads, Claim claim) {
       return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.END_CLAIMS, claim);
     }
@@ -251,22 +272,25 @@ public sealed interface KvRequest {
       return false;
     }
 
-    /** The size of its keys and values. */
+    /** Returns the total size of the keys and values. */
     public int bytes() {
       return CommandOperation.bytesOfAll(ops);
     }
 
-    /** Why no cluster would execute it; null = it may be sent. */
+    /** Returns why no cluster would execute this transaction, or null if it may be sent. */
     public KvAnswer.@Nullable OpFailed refusal() {
       return refusal(Levels.NEWEST);
     }
 
-    /** The same for a cluster of this level. */
+    /**
+     * Like {@link #refusal()}, for a cluster at the given feature level (the cluster-wide version
+     * that enables new formats).
+     */
     public KvAnswer.@Nullable OpFailed refusal(int level) {
       return TxnValidation.refusal(this, TxnLimits.maxBytes(level));
     }
 
-    /** Whether the answer says that a larger {@link #maxValueBytes} would help. */
+    /** Returns whether the answer says that a larger {@link #maxValueBytes} would help. */
     public boolean needsMoreRoom(KvAnswer answer) {
       return maxValueBytes < TxnLimits.MAX_BYTES
           && answer instanceof KvAnswer.OpFailed failed
@@ -276,7 +300,7 @@ public sealed interface KvRequest {
           && refusal() == null;
     }
 
-    /** The limit of the values in its answer. */
+    /** Returns the limit on the total bytes of values in the response. */
     public int valueLimit() {
       if (!writes()) {
         return maxValueBytes;
@@ -320,11 +344,12 @@ public sealed interface KvRequest {
   /**
    * Lists keys of one group in ascending order. {@code MergingScan} merges the lists of all groups.
    *
-   * @param maxBytes of keys and values together; the first key is always listed
-   * @param maxValueBytes larger values are left out; 0 = no values
-   * @param namesOnly all but the name of a listed key may be missing, which spares its read
-   * @param infix keys that do not contain these bytes may be left out; empty = none is
-   * @param slots null unless the keys are listed slot by slot
+   * @param maxBytes the limit on keys and values together; the first key is always listed
+   * @param maxValueBytes the size above which values are omitted, or 0 to omit all values
+   * @param namesOnly whether everything but a key's name may be omitted, which saves reading its
+   *     record
+   * @param infix keys that do not contain these bytes may be omitted; empty to list all keys
+   * @param slots the slots to list one after another, or null to list in key order
    */
   record Scan(
       int group,
@@ -336,16 +361,16 @@ public sealed interface KvRequest {
       ByteString infix,
       @Nullable SlotRun slots)
       implements KvRequest {
-    /** For {@code MergingScan}. */
+    /** The group id of a scan that {@code MergingScan} runs over all groups. */
     public static final int ALL_GROUPS = 0;
 
     /** Approximate size limit of the keys and values in a page. */
     public static final int MAX_PAGE_BYTES = 1 << 20;
 
-    /** Larger values are left out of lists. */
+    /** The size above which a scan omits a value. */
     public static final int MAX_VALUE_BYTES = 64 << 10;
 
-    /** A page of the keys of all groups. */
+    /** Creates a request for a page of the keys of all groups. */
     public Scan(KeyInterval range, int limit, boolean withValues) {
       this(
           ALL_GROUPS,
@@ -358,7 +383,7 @@ public sealed interface KvRequest {
           null);
     }
 
-    /** A page of the names of the keys of all groups. */
+    /** Creates a request for a page of the key names of all groups. */
     public static Scan names(KeyInterval range, int limit) {
       return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true, ByteString.EMPTY, null);
     }
@@ -367,7 +392,7 @@ public sealed interface KvRequest {
       return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted, slots);
     }
 
-    /** Asks the first slot's group for a page with values, in the order in which it stores them. */
+    /** Creates a request to the first slot's group for a page with values, in storage order. */
     public static Scan ofSlots(KeyInterval range, SlotRun run) {
       if (run.getSlotsCount() == 0
           || run.getSlotsCount() > Slots.COUNT
@@ -395,7 +420,8 @@ public sealed interface KvRequest {
   }
 
   /**
-   * One step of adding up keys. It follows its first slot, and its answer is {@link KvAnswer.Sums}.
+   * A request for one step of summing key sizes. It is routed by its first slot, and the response
+   * is {@link KvAnswer.Sums}.
    */
   record Sizes(SizeStep step) implements KvRequest {
     Query message() {
@@ -435,7 +461,10 @@ public sealed interface KvRequest {
     }
   }
 
-  /** Lists one group's hashes that have fields to remove. The answer is {@link KvAnswer.Due}. */
+  /**
+   * Lists one group's Redis hashes that have expired fields to remove. The answer is {@link
+   * KvAnswer.Due}.
+   */
   record DueKeys(int group, ListDueKeys list) implements KvRequest {
     Query message() {
       return Query.newBuilder().setDueKeys(list).build();

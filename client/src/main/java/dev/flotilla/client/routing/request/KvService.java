@@ -11,18 +11,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The database as seen by the balancer's APIs. Thread-safe and never blocks. Futures always
- * complete normally.
+ * The sharded key-value store as seen by the balancer's APIs. Thread-safe and never blocks. Futures
+ * always complete normally.
  */
 public interface KvService {
-  /** Completes by the deadline or shortly after. */
+  /** Executes a request. The future completes by the deadline or shortly after. */
   CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options);
 
   /**
    * Starts independent requests together. Each has its own answer, as from {@link #execute}.
    *
-   * @param options with an identity, the requests take its number and the following ones
-   * @return in the order of the requests
+   * @param options if these have an identity, the requests use consecutive sequence numbers
+   *     starting with its number
+   * @return the responses, in the order of the requests
    */
   default List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
@@ -34,47 +35,58 @@ public interface KvService {
   }
 
   /**
-   * Executes a write with the default timeout and no identity of the caller. Under load it may wait
-   * briefly, and share a command with the writes of other callers.
+   * Executes a write with the default timeout and no caller-supplied sequence number. Under load it
+   * may wait briefly, and share a command with the writes of other callers.
    */
   default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PartTimer timer) {
     return execute(write, new CallOptions(0, null, timer));
   }
 
-  /** Whether {@link #executeAll} may put several writes with these options into one command. */
+  /**
+   * Returns whether {@link #executeAll} may put several writes with these options into one command.
+   */
   default boolean combinesWrites(CallOptions options) {
     return options.identity() == null && layout().level() >= CommandOperation.BATCH.level();
   }
 
-  /** Sends one step of a large transaction, which the caller coordinates. Only a router can. */
+  /**
+   * Sends one request of a large transaction that the caller coordinates. Only a router supports
+   * this.
+   */
   default CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     return CompletableFuture.completedFuture(
         KvAnswer.Failed.notApplied(
             0, 0, KvAnswer.FailureCode.INTERNAL, "this service sends no steps of transactions"));
   }
 
-  /** The newest known layout. Sends no requests. */
+  /**
+   * Returns the newest known layout (the groups, their members and the owner of each slot), without
+   * sending a request.
+   */
   Layout layout();
 
-  /** Whether the level in the layout is the cluster's, and not the lowest for lack of an answer. */
+  /**
+   * Returns whether the layout's feature level (the cluster-wide version that enables new formats)
+   * came from the cluster, rather than being the lowest level by default.
+   */
   default boolean knowsLevel() {
     return true;
   }
 
-  /** Asks the cluster whether its level has risen. Completes within a second. */
+  /** Asks the cluster whether its feature level has risen. Completes within a second. */
   default CompletableFuture<Void> refreshLevel() {
     return CompletableFuture.allOf();
   }
 
   /**
-   * The round trip to the farthest node, by which waits grow that only serve speed. It is 0 within
-   * a data centre.
+   * Returns the round-trip time to the farthest node, or 0 within a data centre. Callers use it to
+   * extend waits that affect only performance, never correctness.
    */
   default long distanceNanos() {
     return 0;
   }
 
-  /** The groups of the layout, with their leaders as far as they are known. */
+  /** Returns the groups of the layout, with their leaders as far as they are known. */
   List<GroupView> groups();
 
   default SlotTable slots() {

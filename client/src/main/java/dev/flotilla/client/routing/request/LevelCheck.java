@@ -6,8 +6,9 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.QueryOperation;
 
 /**
- * Keeps a request from a cluster that has not reached its level. An older replica would skip the
- * operation, or a field of it, and diverge.
+ * Checks that the cluster has reached the feature level (the cluster-wide version that enables new
+ * formats) that a request needs. A replica of an older release would skip the operation, or a field
+ * of it, and diverge.
  */
 public final class LevelCheck {
   public static final String UNKNOWN =
@@ -36,7 +37,7 @@ public final class LevelCheck {
     };
   }
 
-  /** Why a request is not allowed, and what to do. */
+  /** Returns the message that explains why a request is not allowed, and what to do. */
   public static String refusal(Layout layout, KvRequest request) {
     int needed = neededBy(request);
     return ("%s needs level %d, and the cluster is at level %d; once all processes run release %s,"

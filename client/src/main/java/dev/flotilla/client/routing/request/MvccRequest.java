@@ -4,18 +4,24 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Query;
 
-/** A request to a group with one ordered keyspace. */
+/** A request to a keyspace (an etcd-compatible MVCC store in one Raft group). */
 public sealed interface MvccRequest {
   int group();
 
   /**
-   * @param command without an identity: the router or the {@code CallOptions} supply one
+   * A write.
+   *
+   * @param command the command without a client id and sequence number, which the router or the
+   *     {@code CallOptions} supply
    */
   record Execute(int group, Command command) implements MvccRequest {}
 
   /**
-   * @param minIndex only for stale reads: the replica answers once it has applied this log index. A
-   *     long poll passes the index of its last answer plus one, and repeats on timeout. 0 = at once
+   * A query.
+   *
+   * @param minIndex the log index that a replica must have applied before it serves a stale read,
+   *     or 0 to respond immediately. A long poll passes the index of its last answer plus one, and
+   *     repeats on timeout
    * @param large whether the answer may have more than {@link KvRequest#INLINE_BYTES}. Only a few
    *     large reads may be in flight, so avoid them for concurrent long polls
    */

@@ -4,8 +4,8 @@ import dev.flotilla.client.routing.CallOptions;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The groups that have one ordered keyspace each. Thread-safe and never blocks. Futures always
- * complete normally, by the deadline or shortly after.
+ * Executes requests to keyspaces (etcd-compatible MVCC stores, each in one Raft group). Thread-safe
+ * and never blocks. Futures always complete normally, by the deadline or shortly after.
  */
 public interface MvccService {
   CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options);

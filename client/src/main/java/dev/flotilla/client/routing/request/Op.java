@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a request does, for metrics and the audit log. There is one instance for each operation on
- * sharded keys, and one for each other kind of request.
+ * The operation type of a request, for metrics and the audit log. There is one instance for each
+ * operation on sharded keys, and one for each other kind of request.
  */
 public final class Op {
   public static final Op MVCC_COMMAND = new Op("mvcc_command", true);
@@ -17,7 +17,7 @@ public final class Op {
   /** A long poll for changes. */
   public static final Op MVCC_WATCH = new Op("mvcc_watch", false);
 
-  /** A transaction that writes. It is measured, its steps are not. */
+  /** A transaction that writes. Metrics count the transaction but not its individual requests. */
   public static final Op TXN = new Op("txn", true);
 
   /** A transaction without writes. */
@@ -32,7 +32,7 @@ public final class Op {
   private static final List<Op> QUERIES =
       Stream.of(QueryOperation.values()).map(query -> new Op(query.text(), false)).toList();
 
-  /** Several writes in one command. Each of them is measured, the command is not. */
+  /** Several writes in one command. Metrics count each write but not the command. */
   public static final Op BATCH = of(CommandOperation.BATCH);
 
   private final String text;
@@ -51,7 +51,7 @@ public final class Op {
     return QUERIES.get(operation.ordinal());
   }
 
-  /** The operations that users' requests cause, which have metrics. */
+  /** Returns the operations that users' requests cause, which have metrics. */
   public static List<Op> measured() {
     List<Op> measured = new ArrayList<>();
     Stream.of(CommandOperation.values())
@@ -64,12 +64,12 @@ public final class Op {
     return measured;
   }
 
-  /** Whether it may change state. */
+  /** Returns whether the operation may change state. */
   boolean command() {
     return command;
   }
 
-  /** The tag value in metrics, and the name in the audit log. */
+  /** Returns the tag value in metrics, and the name in the audit log. */
   public String text() {
     return text;
   }

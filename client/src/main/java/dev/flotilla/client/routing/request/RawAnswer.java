@@ -6,8 +6,10 @@ import com.google.protobuf.ByteString;
 public sealed interface RawAnswer extends GroupAnswer permits RawAnswer.Answered, KvAnswer.Failed {
 
   /**
-   * @param index of a command in the group's log; for a query, up to which the log was applied
-   * @param result as the state machine gave it
+   * The state machine's response.
+   *
+   * @param index the command's log index, or for a query the replica's applied index
+   * @param result the state machine's result, not decoded
    */
   record Answered(int group, long term, long index, ByteString result) implements RawAnswer {}
 }

@@ -8,8 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests that the public API lacks over a client's connections, for Flotilla's own
- * commands. The client registers an accessor, like the JDK's {@code SharedSecrets}, so that none of
+ * Sends requests that the public API lacks over a client's connections, for Flotilla's command-line
+ * tools. The client registers an accessor, like the JDK's {@code SharedSecrets}, so that none of
  * this becomes part of its exported package.
  */
 public abstract class RawClient {
@@ -20,6 +20,8 @@ public abstract class RawClient {
   }
 
   /**
+   * Returns the raw interface of a client.
+   *
    * @param client a {@code FlotillaClient}, whose timeout applies
    */
   public static RawClient of(Object client) {

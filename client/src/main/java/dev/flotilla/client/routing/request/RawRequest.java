@@ -3,16 +3,20 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 
-/** A request to a group in its state machine's own bytes, which the router does not read. */
+/** A request that is already encoded for a group's state machine, and is opaque to the router. */
 public sealed interface RawRequest {
   int group();
 
   ByteString body();
 
-  /** Has no session and may be applied more than once, so it must be idempotent. */
+  /**
+   * A command that is not deduplicated. It may be applied more than once, so it must be idempotent.
+   */
   record Command(int group, ByteString body) implements RawRequest {}
 
   /**
+   * A read-only request.
+   *
    * @param large whether the answer may have more than {@link KvRequest#INLINE_BYTES}
    */
   record Query(int group, ByteString body, Consistency consistency, boolean large)

@@ -7,14 +7,17 @@ import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Why a request had no effect, in the words that every protocol and the Java client use. */
+/**
+ * Formats the messages that explain why a request had no effect, shared by all protocols and the
+ * Java client.
+ */
 public final class Refusals {
   private static final int MAX_NAMED_BYTES = 100;
   private static final Pattern OPERATION = Pattern.compile("operation (\\d{1,9})[ :]");
 
   private Refusals() {}
 
-  /** The reason that an answer gives. */
+  /** Returns the message for a response that reports a failure. */
   public static String reason(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.ConditionFailed failed ->
@@ -28,13 +31,15 @@ public final class Refusals {
     };
   }
 
-  /** Names the operation that failed with its index and its key, and then the reason. */
+  /**
+   * Returns a message with the index and key of a transaction's failed operation, and the reason.
+   */
   public static String reason(KvRequest.Txn txn, KvAnswer.OpFailed failed) {
     Command op = txn.ops().get(failed.op());
     CommandOperation operation = CommandOperation.of(op);
     String reason = reason(failed.cause());
     if (failed.cause() instanceof KvAnswer.ConditionFailed condition && condition.revision() != 0) {
-      // The revision alone would not explain these two.
+      // The revision alone would not explain these two conditions.
       if (operation.condition(op).hasChangeRevisionIs()) {
         reason = "the key has changed; its revision is " + condition.revision();
       } else if (operation.condition(op).hasAbsent()) {
@@ -45,12 +50,14 @@ public final class Refusals {
         .formatted(failed.op(), operation.text(), printable(operation.key(op)), reason);
   }
 
-  /** The same for an operation that could not be read. */
+  /** Returns a message with the index of an operation that could not be parsed, and the reason. */
   public static String reason(int index, String reason) {
     return "operation " + index + ": " + reason;
   }
 
-  /** The index in a reason of this class; empty if it is not about one operation. */
+  /**
+   * Extracts the operation's index from a message of this class, or returns empty if it names none.
+   */
   public static OptionalInt operationOf(String reason) {
     Matcher start = OPERATION.matcher(reason);
     return start.lookingAt()
@@ -58,7 +65,7 @@ public final class Refusals {
         : OptionalInt.empty();
   }
 
-  /** The beginning of a key, without control characters. */
+  /** Returns the beginning of a key, without control characters. */
   public static String printable(ByteString key) {
     return key.substring(0, Math.min(key.size(), MAX_NAMED_BYTES))
             .toStringUtf8()

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 
+/** The transient failures after which a request is retried. */
 public enum RetryReason {
   /** The node is not the group's leader. */
   REDIRECTED(FailureCode.NO_LEADER, "no member of the group leads it"),
@@ -23,7 +24,7 @@ public enum RetryReason {
     this.message = message;
   }
 
-  /** The failure reported when all retries failed. */
+  /** Returns the failure code to report when all retries have failed. */
   public FailureCode code() {
     return code;
   }
@@ -32,7 +33,7 @@ public enum RetryReason {
     return message;
   }
 
-  /** What a request waits for until its next attempt. */
+  /** Returns the latency phase to which the wait for the next attempt is attributed. */
   public TimePart awaited() {
     return switch (this) {
       case REDIRECTED, NODE_LOST, REPLICA_UNFIT -> TimePart.LEADER;

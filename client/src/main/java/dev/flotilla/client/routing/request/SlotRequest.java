@@ -28,7 +28,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** A request to a group with slots, and its conversion to and from the state machine's bytes. */
+/** Routes and encodes a request to a group of the sharded store, and decodes the response. */
 public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int group(SlotTable slots) {
@@ -108,7 +108,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return new IllegalArgumentException("a transaction travels in steps");
   }
 
-  /** The bytes of a command with its identity. */
+  /** Encodes a command with its client id and sequence number. */
   static ByteString numbered(Command.Builder command, @Nullable CallerIdentity identity) {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
@@ -117,8 +117,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /**
-   * A read names the first lock that it has met in a slot. It then passes later ones, and so cannot
-   * starve: their transactions had not taken effect when it began.
+   * Adds to a read the first lock that blocked it in a slot. The read then ignores later locks, and
+   * so cannot starve. That is safe because their transactions had not committed when the read
+   * began.
    */
   @Override
   public ByteString afterLock(ByteString sent, Reply reply) {
@@ -137,9 +138,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /**
-   * {@link FailureCode#WRONG_SHARD} and {@link FailureCode#SLOT_MOVING} mean that the group does
-   * not serve the slot, and {@link FailureCode#KEY_LOCKED} that a transaction has the key: this
-   * attempt had no effect and may be sent again.
+   * Decodes a reply. {@link FailureCode#WRONG_SHARD} and {@link FailureCode#SLOT_MOVING} mean that
+   * the group does not serve the slot, and {@link FailureCode#KEY_LOCKED} that a transaction has
+   * locked the key: this attempt had no effect and may be sent again.
    */
   @Override
   public KvAnswer decode(int group, Reply reply) throws IOException {
@@ -154,7 +155,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   /**
    * Parses the answer to a successful read field by field, which saves a message, its builder and a
-   * copy of the value. Null when the status is not OK.
+   * copy of the value. Returns null if the status is not OK.
    */
   private static KvAnswer.@Nullable Found found(int group, long term, ByteString bytes)
       throws IOException {
@@ -237,7 +238,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     }
     return switch (result.getStatus()) {
       case STATUS_OK ->
-          // found() has already read the answer to a successful read of a key.
+          // decode() has already handled a successful single-key read.
           result.hasSizes()
               ? new KvAnswer.Sums(group, term, result.getSizes())
               : keys(group, term, result);
@@ -267,7 +268,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         term,
         keys,
         result.getNextKey().isEmpty() ? null : result.getNextKey(),
-        Math.max(1, result.getEpoch()), // release 0.1 may report none
+        Math.max(1, result.getEpoch()), // release 0.1 may report no epoch
         result.getFrozen(),
         result.getMessagesPerDelete());
   }
@@ -285,7 +286,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(group, term, FailureCode.WRONG_SHARD, "it knows epoch " + epoch);
   }
 
-  /** A lock has the status of a move, for which the clients of earlier releases wait too. */
+  /**
+   * Returns the failure for a locked key or a migrating slot. Both share one status on the wire, so
+   * that clients of earlier releases also wait for locks.
+   */
   private static KvAnswer paused(int group, long term, boolean locked) {
     RetryReason reason = locked ? RetryReason.KEY_LOCKED : RetryReason.SLOT_MOVING;
     return Failed.notApplied(group, term, reason.code(), reason.message());

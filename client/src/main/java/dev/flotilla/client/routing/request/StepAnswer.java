@@ -6,9 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a state machine has answered to a {@link StepRequest}, which may be a refusal.
+ * A state machine's response to a step (one request of a two-phase commit or snapshot read), which
+ * may be a rejection.
  *
- * @param stamps of a snapshot's part; see kv.proto
+ * @param stamps for a snapshot read, a version stamp per operation. Equal stamps in two reads show
+ *     that the key did not change; see kv.proto
  * @param inDoubt whether another copy of the command may still take effect
  */
 public record StepAnswer(
@@ -19,12 +21,15 @@ public record StepAnswer(
     return result.getStatus() == Status.STATUS_OK;
   }
 
-  /** Whether the leader has refused this copy for the sake of an older batch. */
+  /**
+   * Returns whether the leader rejected this request because an older batch of commands has
+   * reserved a key ("claimed" on the wire).
+   */
   public boolean isClaimed() {
     return result.getStatus() == Status.STATUS_CLAIMED;
   }
 
-  /** Why the step had no effect but may have one later; null = that is not the case. */
+  /** Returns the transient reason why the step had no effect, or null if there is none. */
   public @Nullable RetryReason obstacle() {
     return switch (result.getStatus()) {
       case STATUS_WRONG_SHARD -> RetryReason.WRONG_SHARD;

@@ -17,17 +17,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a transaction. The answer is a {@link StepAnswer} or {@link KvAnswer.Failed}. It does
- * not wait for a lock or a move, because only its sender knows whether it may keep other locks
- * meanwhile, and whether its slots still belong together.
+ * A single request of a two-phase commit or snapshot read, such as a Prepare. The response is a
+ * {@link StepAnswer} or {@link KvAnswer.Failed}. The router does not wait for a lock or a slot
+ * migration, because only the coordinator knows whether it may keep other locks meanwhile, and
+ * whether the step's slots still belong to one group.
  *
- * @param slot one of its slots, which it follows
+ * @param slot the slot by which the step is routed, which is any of its slots
  */
 public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
     implements GroupRequest<GroupAnswer> {
 
   /**
-   * @param command with its identity, if it needs one
+   * Creates a step from a command, which must already have its client id and sequence number if it
+   * needs them.
    */
   public static StepRequest of(Command.Builder command, int slot, boolean largeAnswer) {
     Command built = command.build();

@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** Executes the transactions of a router. Thread-safe. Futures always complete normally. */
 public interface TxnService {
-  /** Of a router that sends none, such as the control plane's. */
+  /**
+   * A service that rejects all transactions, for a router that sends none, such as the control
+   * plane's.
+   */
   TxnService NONE =
       (txn, options) ->
           CompletableFuture.completedFuture(
@@ -14,11 +17,16 @@ public interface TxnService {
                   0, 0, FailureCode.INTERNAL, "this router was made without a coordinator"));
 
   /**
-   * @param options with a timeout; without an identity, the router numbers the transaction
+   * Executes a transaction.
+   *
+   * @param options the options, with a non-zero timeout. If they have no identity, the router
+   *     assigns the sequence number
    */
   CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options);
 
-  /** See {@code Router.closeTransactions}. */
+  /**
+   * Rejects further transactions, and completes when those in progress have resolved their locks.
+   */
   default CompletableFuture<Void> close() {
     return CompletableFuture.allOf();
   }

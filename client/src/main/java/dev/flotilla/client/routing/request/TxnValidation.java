@@ -9,13 +9,16 @@ import dev.flotilla.proto.operation.TxnLimits;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be said against a transaction before anything is sent. The limits of a single key and
- * value are settings of the groups, which check them.
+ * Validates a transaction before anything is sent. The limits of a single key and value are
+ * settings of the groups, which check them.
  */
 final class TxnValidation {
   private TxnValidation() {}
 
-  /** Names the first operation that is invalid or exceeds a limit; null = there is none. */
+  /**
+   * Returns a failure for the first operation that is invalid or exceeds a limit, or null if there
+   * is none.
+   */
   static @Nullable OpFailed refusal(KvRequest.Txn txn, int maxBytes) {
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {

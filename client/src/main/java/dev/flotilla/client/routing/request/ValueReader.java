@@ -22,7 +22,8 @@ public final class ValueReader {
     /**
      * Reserves memory in addition to what the call already has.
      *
-     * @return completes normally, within the timeout: whether the memory is reserved
+     * @return a future that completes normally within the timeout, with whether the memory was
+     *     reserved
      */
     CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos);
   }
@@ -36,7 +37,7 @@ public final class ValueReader {
    * Reads a value that may be larger than the request allows. A {@link Found} answer is always
    * {@linkplain Found#complete complete}.
    *
-   * @param get its {@code maxValueBytes} is the size that needs no reservation
+   * @param get the read, whose {@code maxValueBytes} is the size that needs no reservation
    */
   public CompletableFuture<KvAnswer> read(
       KvRequest.Read get, CallOptions options, MemoryQuota quota) {
@@ -60,8 +61,8 @@ public final class ValueReader {
   }
 
   /**
-   * Executes a transaction. A snapshot whose values turn out to be large is read again, after
-   * memory for the largest possible answer has been reserved.
+   * Executes a transaction. A read-only transaction whose values turn out to be large is read
+   * again, after memory for the largest possible answer has been reserved.
    */
   public CompletableFuture<KvAnswer> transact(
       KvRequest.Txn txn, CallOptions options, MemoryQuota quota) {
@@ -105,7 +106,10 @@ public final class ValueReader {
       this.startNanos = startNanos;
     }
 
-    /** Repeats until the value fits: it may have grown since its size was read. */
+    /**
+     * Reserves memory and rereads until the value fits, because it may have grown since its size
+     * was read.
+     */
     CompletableFuture<KvAnswer> enlarge(Found seen) {
       long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
       return quota

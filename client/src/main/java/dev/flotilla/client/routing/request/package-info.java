@@ -1,6 +1,6 @@
 /**
- * What can be asked of a group: requests, their answers, their bytes, and the services that execute
- * them. Nothing here knows a node.
+ * The router's request model: the requests to a Raft group, their responses, their wire encoding,
+ * and the services that execute them. Nothing here depends on individual nodes.
  *
  * <p>Internal: may change at any time.
  */

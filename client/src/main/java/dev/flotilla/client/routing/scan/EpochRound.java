@@ -16,38 +16,44 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks several groups until all answers belong to one slot table: each group has answered at the
- * epoch that this table lists for it. Otherwise a slot that moves between two answers would be in
- * both, or in neither.
+ * A scatter-gather query whose responses are consistent with one layout (the groups, their members
+ * and the owner of each slot). A group is queried until it responds at the epoch that the slot
+ * table lists for it, which is the table's version at the group's last slot migration. Otherwise a
+ * slot that migrates between two responses would be in both, or in neither.
  *
- * <p>An answer is kept for as long as it fits the newest table, so only the groups of a running
- * move are asked again. Thread-safe.
+ * <p>A response is kept for as long as it matches the newest table, so only the groups of a running
+ * migration are queried again. Thread-safe.
  *
- * @param <A> the answer of one group
+ * @param <A> the type of one group's response
  */
 public final class EpochRound<A> {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   public interface Question<A> {
-    /** The groups that must answer under this layout. */
+    /** Returns the groups that must respond under this layout. */
     List<Integer> groups(Layout layout);
 
-    /** Must complete normally. */
+    /** Queries one group. The future must complete normally. */
     CompletableFuture<A> ask(int group);
 
     /**
-     * @param epoch that the table lists for the answering group
+     * Returns whether the response is valid at the epoch that the slot table lists for its group.
      */
     boolean counts(A answer, long epoch);
 
-    /** Whether an answer that does not count ends the round. If not, the group is asked again. */
+    /**
+     * Returns whether a response that is not valid ends the round. If not, the group is queried
+     * again.
+     */
     boolean isFailure(A answer);
   }
 
   /**
-   * @param answers that count under the layout, by group
-   * @param failure the answer that ended the round early; null = none did
+   * The result of a round.
+   *
+   * @param answers the responses that are valid under the layout, by group
+   * @param failure the response that ended the round early, or null if there was none
    */
   public record Result<A>(Layout layout, SortedMap<Integer, A> answers, @Nullable A failure) {}
 
@@ -60,7 +66,7 @@ public final class EpochRound<A> {
   private final Map<Integer, A> answers = new HashMap<>();
   private final Map<Integer, Long> pausesNanos = new HashMap<>();
 
-  /** Groups that have been asked, or will be after a pause. */
+  /** The groups with a query in flight or scheduled. */
   private final Set<Integer> pending = new HashSet<>();
 
   private EpochRound(
@@ -77,12 +83,15 @@ public final class EpochRound<A> {
     return round;
   }
 
-  /** Completes normally: with the answers of all groups, with a failure, or at {@link #stop}. */
+  /**
+   * Returns a future that completes normally: with all groups' responses, with a failure, or at
+   * {@link #stop}.
+   */
   public CompletableFuture<Result<A>> result() {
     return result;
   }
 
-  /** Ends the round with the answers that count so far. */
+  /** Ends the round with the valid responses received so far. */
   public void stop() {
     result.complete(soFar());
   }

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key that exists during the whole scan is listed exactly once, because every page begins
  * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
- * Each round is an {@link EpochRound}, so a key whose slot moves is in exactly one of its answers.
+ * Each round of queries is an {@link EpochRound}, whose responses match one version of the slot
+ * table, so a key whose slot migrates is in exactly one response.
  */
 public final class MergingScan implements PagedScan {
   /** Limits the rounds per page, because a round can find no keys. */
@@ -51,10 +52,8 @@ public final class MergingScan implements PagedScan {
   }
 
   /**
-   * The next page: {@link KvAnswer.Keys}, or the failure of a group. It may hold fewer keys than
-   * asked for.
-   *
-   * @param scan of all groups
+   * Reads the next page of a scan over all groups. The result is {@link KvAnswer.Keys}, possibly
+   * with fewer keys than requested, or the failure of a group.
    */
   @Override
   public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
@@ -64,7 +63,8 @@ public final class MergingScan implements PagedScan {
   /**
    * Reads a page for a caller that prefers a prompt answer to a full one.
    *
-   * @param skipNanos after this time, a round that has skipped keys ends the page
+   * @param skipNanos the time after which a round that has skipped keys, such as expired ones, ends
+   *     the page
    */
   public CompletableFuture<KvAnswer> page(
       KvRequest.Scan scan, CallOptions options, long skipNanos) {
@@ -82,14 +82,15 @@ public final class MergingScan implements PagedScan {
   }
 
   /**
-   * Keys are spread unevenly, so three standard deviations more avoid most second rounds. What the
-   * page has no room for is read again for the next one.
+   * Adds three standard deviations to a group's expected share of keys, which avoids most second
+   * rounds despite an uneven spread. Keys that do not fit in the page are read again for the next
+   * one.
    */
   private static int withSpare(int expected, int limit) {
     return Math.min(limit, expected + 3 * (int) Math.sqrt(expected) + SPARE_KEYS);
   }
 
-  /** The groups that may hold keys of the range: only one if all keys share a hash tag. */
+  /** Returns the groups that may hold keys of the range: only one if all keys share a hash tag. */
   private static List<Integer> groupsOf(KeyInterval range, SlotTable slots) {
     ByteString start = range.start();
     int open = indexOf(start, '{', 0);
@@ -129,7 +130,7 @@ public final class MergingScan implements PagedScan {
       this.skipNanos = skipNanos;
     }
 
-    /** Asks all groups at once for the keys from the range's start on. */
+    /** Queries all groups concurrently for the keys from the start of the range. */
     CompletableFuture<KvAnswer> round(KeyInterval range, int keysEach, int roundsLeft) {
       int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / groups);
       return EpochRound.start(service::layout, timer, new Lists(range, keysEach, bytesEach))
@@ -155,7 +156,10 @@ public final class MergingScan implements PagedScan {
           0, 0, keys, next == null ? null : shortened(next), 1, false, messagesPerDelete);
     }
 
-    /** Goes by what the last round has brought, because one group may have most of the keys. */
+    /**
+     * Estimates the next round's keys per group from the last round's yield, because one group may
+     * have most of the keys.
+     */
     private int keysEachAfter(int asked, int found) {
       int missing = scan.limit() - keys.size();
       int expected = found == 0 ? 4 * asked : Math.min(4 * asked, asked * missing / found);
@@ -163,7 +167,10 @@ public final class MergingScan implements PagedScan {
           expected, found < asked ? Math.max(scan.limit(), MAX_SKIP_KEYS) : scan.limit());
     }
 
-    /** Keeps what the page has read before a lock or a timeout. The next page begins there. */
+    /**
+     * Returns a partial page instead of a lock or timeout failure, if the scan has made progress.
+     * The next page resumes there.
+     */
     private KvAnswer cutShort(KvAnswer failure, KeyInterval unread) {
       return failure instanceof KvAnswer.Failed failed
               && switch (failed.code()) {
@@ -224,7 +231,10 @@ public final class MergingScan implements PagedScan {
       }
     }
 
-    /** Adds the keys up to which all groups were read. Returns the next start key; null = done. */
+    /**
+     * Adds the keys up to which all groups were read. Returns the next start key, or null at the
+     * end of the scan.
+     */
     private @Nullable ByteString merge(List<KvAnswer.Keys> lists) {
       for (KvAnswer.Keys list : lists) {
         messagesPerDelete = Math.max(messagesPerDelete, list.messagesPerDelete());

@@ -8,6 +8,9 @@ import java.util.concurrent.CompletableFuture;
 /** Lists the sharded keys of all groups, page by page. */
 @FunctionalInterface
 public interface PagedScan {
-  /** The next page: {@link KvAnswer.Keys}, or a failure. The future always completes normally. */
+  /**
+   * Reads the next page, which yields {@link KvAnswer.Keys}, or a failure. The future always
+   * completes normally.
+   */
   CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options);
 }

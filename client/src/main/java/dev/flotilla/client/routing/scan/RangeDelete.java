@@ -25,24 +25,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the sharded keys of a range in bounded steps: it lists a page of keys, and sends an
- * ordinary delete for each. So every delete follows its slot through a move, takes effect once, and
- * is counted once, and watches, caches and quotas need no special case.
+ * ordinary delete for each. So every delete follows its slot through a migration, takes effect
+ * once, and is counted once, and watches, caches and quotas need no special case.
  *
- * <p>The deletes travel in batches, to all groups in parallel. That would overrun watchers, so the
- * steps are throttled while the groups report any.
+ * <p>The deletes are sent in batches, to all groups in parallel. That would overrun watchers, so
+ * the steps are throttled while the groups report watchers.
  *
- * <p>A key that exists throughout is deleted. One that is written meanwhile may stay.
+ * <p>A key that exists throughout is deleted. A key that is written meanwhile may stay.
  */
 public final class RangeDelete {
   public static final int MAX_STEP_KEYS = 1_000;
 
-  /** Well below a group's limit of requests in flight, which other callers need too. */
+  /**
+   * The limit on concurrent unbatched deletes, well below a group's in-flight limit, which other
+   * callers share.
+   */
   private static final int MAX_IN_FLIGHT = 250;
 
-  /** With three groups or more, a step then needs one round of commits. */
+  /**
+   * The limit on concurrent batched deletes per group. With three or more groups, a step needs only
+   * one round of commits.
+   */
   private static final int MAX_BATCHED_IN_FLIGHT = 500;
 
-  /** A watcher that reads at this rate never falls behind a batched delete. */
+  /** The throttled rate of watch messages. A watcher that reads this fast never falls behind. */
   private static final int WATCHED_MESSAGES_PER_SECOND = 10_000;
 
   private final KvService service;
@@ -68,9 +74,11 @@ public final class RangeDelete {
   }
 
   /**
-   * @param deleted keys that existed and were deleted, in all steps so far
-   * @param rest the keys that are left; null = done
-   * @param cause the request that has failed in the last step; null = none has
+   * The state of a deletion between two steps.
+   *
+   * @param deleted the number of existing keys deleted in all steps so far
+   * @param rest the range that is left, or null when the deletion is complete
+   * @param cause the failure of a request in the last step, or null if there was none
    * @param prefetched the first page of {@code rest}, if the last step has already requested it
    */
   public record Progress(
@@ -94,7 +102,10 @@ public final class RangeDelete {
       return new Progress(deleted, rest, request, null);
     }
 
-    /** The error of the whole delete, if any. It is "not applied" only if nothing was deleted. */
+    /**
+     * Returns the error of the whole delete, if any. It is "not applied" only if nothing was
+     * deleted.
+     */
     public KvAnswer.@Nullable Failed failure() {
       if (cause == null || (deleted == 0 && !cause.outcome().isUnknown())) {
         return cause;
@@ -112,7 +123,7 @@ public final class RangeDelete {
    * normally.
    *
    * @param limit 1 to {@link #MAX_STEP_KEYS}
-   * @param options of each request
+   * @param options the options for each request
    */
   public CompletableFuture<Progress> step(Progress before, int limit, CallOptions options) {
     return step(before, limit, options, false);
@@ -133,7 +144,8 @@ public final class RangeDelete {
     return Objects.requireNonNullElseGet(before.prefetched, () -> list(range, limit, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Failed failed) {
-            // A prefetch may have been given up together with a request of the last step.
+            // The prefetch may have been abandoned together with a request of the last step, so
+            // list again.
             return before.prefetched == null
                 ? CompletableFuture.completedFuture(before.failed(failed))
                 : step(new Progress(before.deleted, range), limit, options, prefetches);
@@ -143,7 +155,8 @@ public final class RangeDelete {
           KeyInterval rest = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
               prefetches && rest != null ? list(rest, limit, options) : null;
-          // Below level 7 a group may not report its watchers, whom batches would overrun.
+          // Below a feature level (the cluster-wide version that enables new formats) of 7, a group
+          // may not report its watchers, which batches would overrun.
           boolean batches =
               service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
           return (batches
@@ -192,7 +205,10 @@ public final class RangeDelete {
     return all;
   }
 
-  /** Deletes in batches have a limit too, since a move or a full disk splits them. */
+  /**
+   * Deletes keys with bounded concurrency. The bound applies to batches too, because a slot
+   * migration or a full disk splits them into single requests.
+   */
   private CompletableFuture<Deleted> delete(
       List<KvAnswer.Key> keys, boolean batches, CallOptions options) {
     List<KvRequest.Write> deletes =

@@ -20,7 +20,7 @@ public final class ScanCursor {
         .encodeToString(VERSION.concat(next).toByteArray());
   }
 
-  /** Empty when the text is not a valid cursor. */
+  /** Returns the key that a cursor encodes, or empty if the cursor is invalid. */
   public static Optional<ByteString> decode(String cursor) {
     try {
       ByteString bytes = ByteString.copyFrom(Base64.getUrlDecoder().decode(cursor));

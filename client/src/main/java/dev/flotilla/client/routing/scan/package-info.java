@@ -1,5 +1,6 @@
 /**
- * Work that visits every group, page by page. It needs a service, not the router itself.
+ * Paginated scatter-gather over all groups, for scans and range deletes. The classes need only a
+ * {@code KvService}, not the router itself.
  *
  * <p>Internal: may change at any time.
  */
