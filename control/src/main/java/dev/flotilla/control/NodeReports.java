@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * What the nodes said about themselves at one time.
+ * The status that each node reported in one poll of the cluster.
  *
- * @param nodes those that answered, by id
+ * @param nodes the status of each node that responded, by node id
  */
 public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
 
-  /** Asks all nodes of the cluster at once. */
+  /** Requests the status of all nodes concurrently. */
   public static CompletableFuture<NodeReports> ask(ClusterState state, NodeCalls calls) {
     SortedMap<Integer, CompletableFuture<Optional<NodeStatus>>> asked = new TreeMap<>();
     state.addresses().forEach((node, address) -> asked.put(node, calls.status(node, address)));
@@ -39,19 +39,19 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
     return nodes.containsKey(node);
   }
 
-  /** The replica that leads a group in the highest term. */
+  /** Returns the replica that leads the group in the highest term. */
   public Optional<ReplicaStatus> leaderOf(int group) {
     return replicasOf(group)
         .filter(replica -> replica.getRole() == Role.ROLE_LEADER)
         .max(Comparator.comparingLong(ReplicaStatus::getTerm));
   }
 
-  /** The replica of a group that has applied the most. */
+  /** Returns the group's replica with the highest applied index. */
   public Optional<ReplicaStatus> newestOf(int group) {
     return replicasOf(group).max(Comparator.comparingLong(ReplicaStatus::getAppliedIndex));
   }
 
-  /** Of a group's keys and values; 0 when none of its replicas answered. */
+  /** Returns the size of the group's keys and values, or 0 if none of its replicas responded. */
   public long bytesOf(int group) {
     return newestOf(group).map(ReplicaStatus::getStateBytes).orElse(0L);
   }
@@ -62,7 +62,10 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
         .filter(replica -> replica.getGroup() == group);
   }
 
-  /** What keeps a node from taking a new replica of the group, as in {@code has a full disk}. */
+  /**
+   * Returns why the node cannot accept a new replica of the group, such as {@code has a full disk},
+   * or empty if it can.
+   */
   public Optional<String> whyCannotReceive(int node, int group) {
     NodeStatus status = nodes.get(node);
     if (status == null) {

@@ -10,7 +10,8 @@ import dev.flotilla.client.routing.request.RawRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The control plane's calls, sent by a router whose connections call the service {@code Control}.
+ * Sends the control plane's commands and queries to Raft groups through a router. The router's
+ * connections must use the gRPC service {@code Control}.
  */
 public final class RouterGroupCalls implements GroupCalls {
   private final Router router;

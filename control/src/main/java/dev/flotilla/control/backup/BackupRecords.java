@@ -23,31 +23,42 @@ import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** The rules by which writers change the record of backups in {@code meta}. */
+/**
+ * The state transitions of the backup record, which the metadata group stores. For each target
+ * (backup storage location), the record holds the backup progress and a lease that admits one
+ * writing process at a time. The record also identifies the cluster's generation (one history of
+ * the cluster; a restore starts a new one) and the generations it descends from.
+ */
 public final class BackupRecords {
-  /** Outside the cluster's state, which every process follows and every node writes to disk. */
+  /**
+   * The record's key. It is kept outside the cluster state, because every process watches that
+   * state and every node writes it to disk.
+   */
   public static final String KEY = "backup/record";
 
   public static final int MIN_TTL_MILLIS = 1_000;
   public static final int MAX_TTL_MILLIS = 600_000;
 
-  /** For how long the log waits for an archiving agent that restarts. */
+  /** How long nodes retain unarchived log entries for a log archiver that is restarting. */
   static final long SUCCESSOR_MILLIS = 600_000;
 
-  /** Beyond this, a target of which no further backup is expected makes room for a new one. */
+  /** The number of targets beyond which a new target evicts one that expects no further backup. */
   static final int MAX_TARGETS = 16;
 
-  /** The others are never forgotten, because that would end their alarms. */
+  /**
+   * The hard limit on targets. A target that still expects backups is never evicted, because that
+   * would silence its alerts.
+   */
   static final int MAX_WATCHED_TARGETS = 64;
 
-  /** Backups that are closer to a target's first one are no schedule. */
+  /** Backups within this time of a target's first backup do not count as a recurring schedule. */
   private static final long ONE_OCCASION_MILLIS = 3_600_000;
 
   private static final int MAX_ANCESTORS = 64;
   private static final int MAX_TEXT = 1_024;
   private static final int MAX_GROUPS = 4_096;
 
-  /** Another writer has the lease, or has had it since the caller took it. */
+  /** Thrown if another writer holds the lease, or has held it since the caller acquired it. */
   public static final class NotTheWriterException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -57,10 +68,11 @@ public final class BackupRecords {
   }
 
   /**
-   * What the leader of {@code meta} knows at a step.
+   * The state of the metadata group's leader at the time of an update.
    *
-   * @param millis its time
-   * @param aheadMillis how far that is ahead of the clocks
+   * @param millis the metadata group's current time
+   * @param aheadMillis how far that time is ahead of the nodes' wall clocks
+   * @param level the feature level (the cluster-wide version that enables new formats)
    */
   public record Moment(long millis, long aheadMillis, int level) {}
 
@@ -76,7 +88,10 @@ public final class BackupRecords {
     }
   }
 
-  /** The record that a restored or recovered cluster begins with: it has only its ancestors. */
+  /**
+   * Returns the initial record of a restored or recovered cluster, which lists only the ancestor
+   * generations.
+   */
   public static BackupRecord childOf(BackupRecord parent) {
     return BackupRecord.newBuilder()
         .addAllAncestors(
@@ -87,28 +102,34 @@ public final class BackupRecords {
         .build();
   }
 
-  /** {@link #childOf} for the stored value; empty if the parent had no record that can be read. */
+  /**
+   * Applies {@link #childOf} to a serialized record. Returns empty if the parent has no readable
+   * record.
+   */
   public static Optional<ByteString> ofChild(Optional<ByteString> parent) {
     try {
       BackupRecord child = childOf(BackupRecord.parseFrom(parent.orElse(ByteString.EMPTY)));
       return child.getAncestorsCount() == 0 ? Optional.empty() : Optional.of(child.toByteString());
     } catch (InvalidProtocolBufferException _) {
-      return Optional.empty(); // no reason to refuse a restore
+      return Optional.empty(); // An unreadable record must not prevent a restore.
     }
   }
 
   /**
-   * The record after a step. Each step may be repeated.
+   * Returns the record that results from applying the request. Every request is safe to retry.
    *
-   * @param nowMillis the time of {@code meta}'s leader
-   * @throws IllegalArgumentException when the request is malformed
+   * @param nowMillis the time of the metadata group's leader
+   * @throws IllegalArgumentException if the request is malformed
    */
   public static BackupRecord update(
       BackupRecord record, UpdateRecordRequest request, long nowMillis, RandomGenerator random) {
     return update(record, request, new Moment(nowMillis, 0, Levels.NEWEST), random);
   }
 
-  /** The same in a cluster whose time may be ahead, or whose level may be lower. */
+  /**
+   * Applies the request in a cluster whose time may be ahead of the wall clocks, or whose feature
+   * level may not be the newest.
+   */
   public static BackupRecord update(
       BackupRecord record, UpdateRecordRequest request, Moment moment, RandomGenerator random) {
     long nowMillis = moment.millis();
@@ -144,7 +165,8 @@ public final class BackupRecords {
           .addAllAncestors(childOf(record).getAncestorsList());
     }
     if (request.getLeaveGeneration() != 0) {
-      old = old.toBuilder().clearProgress().build(); // it was that of another history
+      // The progress belonged to the previous generation.
+      old = old.toBuilder().clearProgress().build();
     }
     if (!old.hasWriter() && record.getTargetsCount() >= MAX_TARGETS) {
       dispensable(record, nowMillis).ifPresent(next::removeTargets);
@@ -162,10 +184,11 @@ public final class BackupRecords {
     ArchiveProgress.Builder progress =
         (request.hasProgress() ? request.getProgress() : known).toBuilder();
     if (!own && !request.hasProgress()) {
-      // The last writer may have lost what it had spooled.
+      // The previous writer may have lost the log entries that it had spooled to its local disk.
       progress.clearArchived();
     }
-    // A label goes back when the target has lost objects.
+    // A timestamp of 0 means unchanged. Any other value is accepted, even an older one, because the
+    // target may have lost objects.
     if (progress.getRestorableMillis() == 0) {
       progress.setRestorableMillis(known.getRestorableMillis());
     }
@@ -191,7 +214,9 @@ public final class BackupRecords {
   }
 
   /**
-   * Adds what tells a schedule from a single backup, and a label from the time that it stands for.
+   * Adds the fields that distinguish scheduled backups from a one-off backup, and the offsets that
+   * convert the backup timestamps to wall-clock time. A timestamp of 1 means that there is no
+   * backup.
    */
   private static TargetRecord withHistory(TargetRecord target, TargetRecord old, Moment moment) {
     long last = old.getProgress().getBackupMillis();
@@ -212,7 +237,7 @@ public final class BackupRecords {
         .build();
   }
 
-  /** The target that makes room for a new one; empty if the record grows instead. */
+  /** Returns the target to evict for a new one, or empty if the record should grow instead. */
   private static Optional<String> dispensable(BackupRecord record, long nowMillis) {
     Collection<TargetRecord> all = record.getTargetsMap().values();
     Predicate<TargetRecord> isIdle = target -> target.getWriter().getExpiresAtMillis() <= nowMillis;

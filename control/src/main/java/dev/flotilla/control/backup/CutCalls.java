@@ -8,12 +8,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The steps of a cut on one node. Every future completes in bounded time, and is empty when the
- * node did not answer.
+ * The RPCs for taking a consistent cut (one log position per group, all at the same instant). Every
+ * future completes in bounded time, with an empty result if the node did not respond.
  */
 public interface CutCalls {
+  /**
+   * Asks the node to block new writes in the groups that it leads, and to report where their logs
+   * end.
+   */
   CompletableFuture<Optional<HoldReply>> hold(int node, String address, HoldRequest request);
 
+  /** Asks the node to unblock writes, and to confirm the log positions that it reported. */
   CompletableFuture<Optional<ReleaseReply>> release(
       int node, String address, ReleaseRequest request);
 }

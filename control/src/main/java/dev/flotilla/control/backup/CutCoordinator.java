@@ -25,20 +25,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Takes cuts, beside the leader of {@code meta}. It has no thread or clock, keeps nothing that a
- * successor needs, and is safe beside a second one. Thread-safe.
+ * Takes consistent cuts for backups: one log position per group, all at the same instant. The
+ * coordinator runs on the metadata group's leader. It owns no thread or clock, keeps no state that
+ * a successor needs, and may safely run concurrently with another coordinator. Thread-safe.
  *
  * <ol start="0">
- *   <li>Ask all nodes which groups they lead. If a group has no leader, hold nothing.
- *   <li>Ask the leaders to hold. Each answers with the end of its log.
- *   <li>When all have answered, release them. At this instant all logs ended there.
- *   <li>Each leader confirms that: its log had not grown, it still leads, the entry is committed.
- *   <li>Read {@code meta}. Groups are added once and removed once, so if it has the same ones as
- *       before the cut, it had them at the cut.
+ *   <li>Query all nodes for the groups that they lead. If a group has no leader, fail without
+ *       blocking any write.
+ *   <li>Ask the leaders to hold (block) new writes. Each replies with the end of its log.
+ *   <li>When all have replied, release the holds. At this instant, every log ends at its reported
+ *       position.
+ *   <li>Each leader confirms that its log had not grown, that it still leads, and that the reported
+ *       entry is committed.
+ *   <li>Read the cluster state again. A group is added once and removed once, so if the set of
+ *       groups is the same as before the cut, it was also the same at the cut.
  * </ol>
  */
 public final class CutCoordinator {
-  /** However often cuts are asked for, writes are held for a fifth of the time at most. */
+  /**
+   * The minimum pause between cuts, as a multiple of the last hold's duration. Writes are thus
+   * blocked for at most a fifth of the time.
+   */
   private static final int PAUSE_FACTOR = 4;
 
   private final int metaGroup;
@@ -58,16 +65,20 @@ public final class CutCoordinator {
     this.notBeforeNanos = environment.ticker().nanoTime();
   }
 
-  /** The limit of the next hold. */
+  /**
+   * Returns the timeout after which the leaders will unblock writes in the next cut, even without a
+   * release.
+   */
   public int holdLimitMillis() {
     return limit.millis();
   }
 
   /**
-   * Makes one attempt.
+   * Makes one attempt to take a cut.
    *
-   * @param state any committed state of the cluster; an old one can only void the cut
-   * @return fails with a {@link VoidCutException}, or as the store does
+   * @param state any committed cluster state; at worst, a stale state makes the attempt fail
+   * @return a future that fails with a {@link VoidCutException} or with the store's exception if no
+   *     cut was taken
    */
   public CompletableFuture<Cut> take(ClusterState state) {
     if (!running.compareAndSet(false, true)) {
@@ -108,6 +119,10 @@ public final class CutCoordinator {
       addresses = state.addresses();
     }
 
+    /**
+     * Sends a hold request to the nodes, and returns the leaders by group id. A limit of 0 blocks
+     * no writes.
+     */
     CompletableFuture<SortedMap<Integer, Leader>> ask(SortedSet<Integer> nodes, int limitMillis) {
       HoldRequest request = HoldRequest.newBuilder().setLimitMillis(limitMillis).build();
       LeaderAnswers answers = new LeaderAnswers(groups.keySet(), nodes.size());
@@ -136,7 +151,7 @@ public final class CutCoordinator {
           });
     }
 
-    /** Returns the confirmations by group. */
+    /** Releases the holds, and returns the leaders' confirmations by group id. */
     CompletableFuture<SortedMap<Integer, Confirmation>> release(
         SortedSet<Integer> nodes, SortedMap<Integer, Leader> held) {
       List<CompletableFuture<Optional<ReleaseReply>>> replies = new ArrayList<>();

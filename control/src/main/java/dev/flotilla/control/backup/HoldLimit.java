@@ -1,8 +1,10 @@
 package dev.flotilla.control.backup;
 
 /**
- * How long leaders hold before they release themselves. Writes wait that long only when the
- * coordinator fails, so it is as short as lets cuts succeed. Thread-safe.
+ * The adaptive timeout for holds. During a consistent cut for a backup, each leader holds (blocks)
+ * writes until the coordinator releases it or this timeout expires. Writes wait for the full
+ * timeout only if the coordinator fails, so the timeout is kept just long enough for cuts to
+ * succeed. Thread-safe.
  */
 final class HoldLimit {
   static final int MIN_MILLIS = 20;
@@ -14,11 +16,16 @@ final class HoldLimit {
     return millis;
   }
 
-  /** A leader had released itself in a cut whose holds were answered in this time. */
+  /**
+   * Raises the timeout after a hold expired before its release.
+   *
+   * @param roundMillis how long the leaders took to respond to the hold requests
+   */
   synchronized void tooShort(long roundMillis) {
     millis = (int) Math.min(MAX_MILLIS, 2 * Math.max(millis, roundMillis));
   }
 
+  /** Lowers the timeout if a successful cut needed less than a quarter of it. */
   synchronized void sufficed(long roundMillis) {
     if (4 * roundMillis < millis) {
       millis = Math.max(MIN_MILLIS, millis * 3 / 4);

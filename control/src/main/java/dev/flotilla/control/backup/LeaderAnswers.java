@@ -9,13 +9,17 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Collects the answers to one round of holds. It is complete as soon as every group has a leader,
- * so that a node which is down and leads nothing delays no write.
+ * Collects the replies to one round of hold requests, which ask the leaders to block writes and
+ * report the ends of their logs for a backup. The round completes as soon as every group has a
+ * leader, so an unreachable node that leads no group does not delay writes.
  */
 final class LeaderAnswers {
   record Leader(int node, LogEnd end) {}
 
-  /** By group; lacks some if all nodes have answered or failed before. */
+  /**
+   * Completes with the leaders by group id. A group is missing if all nodes have replied or failed
+   * and none reported leading it.
+   */
   final CompletableFuture<SortedMap<Integer, Leader>> done = new CompletableFuture<>();
 
   private final Set<Integer> groups;

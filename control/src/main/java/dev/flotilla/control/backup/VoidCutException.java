@@ -1,6 +1,9 @@
 package dev.flotilla.control.backup;
 
-/** An attempt has given no cut. It has changed nothing, and may be repeated. */
+/**
+ * Thrown if an attempt to take a consistent cut (one log position per group, for a backup) fails.
+ * The attempt has changed nothing and may be retried.
+ */
 public final class VoidCutException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,22 +1,26 @@
 /**
- * What the leader of {@code meta} decides for backups: cuts, and who may write to a target.
+ * Coordinated checkpointing and writer leases for backups. The metadata group's leader takes
+ * consistent cuts (one log position per group) by briefly blocking writes, and decides who may
+ * write to each target (backup storage location).
  *
- * <p>Each step of a transaction waits for the answers to those before it. So a cut that has the
- * commit has all its locks too, and a restore can complete it.
+ * <p>Each step of a transaction waits for the responses to the previous steps. A cut that contains
+ * a transaction's commit therefore also contains all its locks, so a restore can complete the
+ * transaction.
  *
- * <p>If the coordinator fails during a cut, writes wait for 20 ms, or for up to a second on a
- * network where shorter cuts have failed.
+ * <p>If the coordinator fails during a cut, writes are blocked for 20 ms, or for up to a second on
+ * a network where cuts with shorter timeouts have failed.
  *
- * <h2>When a target is late</h2>
+ * <h2>When a target is reported as late</h2>
  *
  * <ul>
- *   <li>If {@code backup run} was the last to write a backup to it: after one minute, also when the
- *       service has stopped.
- *   <li>If its backups span an hour or more: after twice the time between the last two, and at
- *       least two days. This needs level 5.
- *   <li>If it has the cluster's newest backup, and no target has a service: after two days. If that
- *       was its only backup, the warning ends after two weeks.
- *   <li>Any other target is never late. The cluster watches up to 64.
+ *   <li>A target whose last backup was written by the backup service ({@code backup run}) is late
+ *       after one minute, even if the service has stopped.
+ *   <li>A target whose backups span an hour or more is late after twice the interval between the
+ *       last two, but not before two days. This rule needs feature level (cluster-wide format
+ *       version) 5.
+ *   <li>If no target has a backup service, the target with the cluster's newest backup is late
+ *       after two days. If that backup is the target's only one, the warning ends after two weeks.
+ *   <li>No other target is ever late. The cluster monitors up to 64 targets.
  * </ul>
  */
 @NullMarked

@@ -34,22 +34,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one balancer registered in {@code meta} under a lease, follows the roster, and commits the
- * {@link RosterChanges} that are due. The public methods are thread-safe, and all state changes on
- * the timer's thread.
+ * Keeps one balancer registered in the metadata group under a lease. This class also watches the
+ * roster (the registered balancers and the holder of each Redis Sentinel master name), and commits
+ * the {@link RosterChanges} that are due. The public methods are thread-safe, and all state changes
+ * happen on the timer's thread.
  */
 public final class BalancerMembership implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerMembership.class);
 
-  /** Sentinel clients wait for the lease of a dead master to expire. */
+  /**
+   * The lease TTL of a balancer that serves Sentinel clients. It is short because those clients
+   * must wait for a dead master's lease to expire.
+   */
   public static final int SENTINEL_LEASE_SECONDS = 2;
 
-  /** Without a Sentinel port only the status waits, and each renewal is a write to {@code meta}. */
+  /**
+   * The lease TTL of a balancer without a Sentinel port. It is longer because a late expiry delays
+   * only the status display, and each renewal is a write to the metadata group.
+   */
   private static final int LEASE_SECONDS = 10;
 
   /**
-   * A former master keeps its clients this long, so that the Sentinels they ask next know the new
-   * one.
+   * How long a former master keeps its clients connected, so that the Sentinels they query next
+   * already know the new master.
    */
   public static final long PROPAGATION_MILLIS = 100;
 
@@ -58,7 +65,8 @@ public final class BalancerMembership implements AutoCloseable {
   private static final long STARTUP_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * Balancers that start together need a while to see each other, and to share the master names.
+   * How long a newly started balancer may take over its share of the master names. Balancers that
+   * start together need this time to discover each other.
    */
   private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -80,20 +88,23 @@ public final class BalancerMembership implements AutoCloseable {
   private volatile long renewedNanos;
   private volatile boolean stopping;
 
-  /** The lease of the latest attempt to register; 0 = none yet. */
+  /** The lease id of the latest registration attempt, or 0 before the first. */
   private long lease;
 
   private boolean hasRegistered;
   private long newUntilNanos;
   private CompletableFuture<?> pendingWrite = CompletableFuture.allOf();
 
-  /** A master name points to another address. */
+  /** The event that a master name now points to a different address. */
   public record MasterSwitch(String name, SentinelMaster from, SentinelMaster to) {}
 
   /**
-   * @param level gives the cluster's level; nothing is written below level 7
-   * @param reachesMajority tells whether a majority of some group answers this balancer
-   * @param isHostSilent tells whether the nodes on the host of an address have stopped answering
+   * Creates the membership of the balancer {@code self}.
+   *
+   * @param level supplies the feature level (the cluster-wide version that enables new formats);
+   *     nothing is written below level 7
+   * @param reachesMajority tests whether a majority of some group responds to this balancer
+   * @param isHostSilent tests whether the nodes on an address's host have stopped responding
    */
   public BalancerMembership(
       MetaStore meta,
@@ -116,7 +127,10 @@ public final class BalancerMembership implements AutoCloseable {
     this.newUntilNanos = renewedNanos;
   }
 
-  /** Registers the balancer. Its ports must be open, because clients may be sent there at once. */
+  /**
+   * Registers the balancer. The balancer's ports must already be open, because clients may be
+   * directed to them immediately.
+   */
   public void start() {
     follower = meta.follow(BalancerRoster.PREFIX, copy -> serial.execute(() -> learn(copy)));
     serial.execute(this::tick);
@@ -127,7 +141,9 @@ public final class BalancerMembership implements AutoCloseable {
     listeners.add(listener);
   }
 
-  /** Adds a listener for balancers that start or return. It must not block. */
+  /**
+   * Adds a listener, which is called when another balancer starts or rejoins and must not block.
+   */
   public void onJoin(Consumer<BalancerRecord> listener) {
     joinListeners.add(listener);
   }
@@ -140,17 +156,25 @@ public final class BalancerMembership implements AutoCloseable {
     return roster != null;
   }
 
-  /** The newest known roster. It stays as it is while {@code meta} has no leader. */
+  /**
+   * Returns the newest known roster, which does not change while the metadata group has no leader.
+   */
   public BalancerRoster roster() {
     return Objects.requireNonNullElse(roster, BalancerRoster.EMPTY);
   }
 
-  /** Every balancer takes writes, so this one stands in until the name is first assigned. */
+  /**
+   * Returns the master for a name. Until the name is first assigned, the result is this balancer,
+   * which is safe because every balancer accepts writes.
+   */
   public SentinelMaster master(String name) {
     return roster().master(name).orElseGet(() -> BalancerRoster.asMaster(self));
   }
 
-  /** The roster's balancers. This one is always up, even if it cannot register. */
+  /**
+   * Returns the status of all balancers in the roster. This balancer is always reported as up, even
+   * if it cannot register.
+   */
   public List<BalancerSummary> statuses() {
     BalancerRoster known = roster();
     SortedMap<String, BalancerSummary> all = new TreeMap<>();
@@ -162,8 +186,8 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   /**
-   * True on the minority side of a partition, where any other balancer would serve at least as
-   * well.
+   * Returns whether this balancer is on the minority side of a partition, where any other balancer
+   * would serve clients at least as well.
    */
   public boolean isIsolated() {
     return !hasRenewedLately() && !reachesMajority();
@@ -201,19 +225,20 @@ public final class BalancerMembership implements AutoCloseable {
                 : leaseNanos() / RENEWALS_PER_LEASE,
             this::tick);
     if (lease != 0) {
-      // A renewal does not wait for the previous one, which may be stuck at a silent leader.
+      // A renewal does not wait for the previous one, which may be stuck on an unresponsive leader.
       var _ = task.start(() -> meta.renewLease(lease).thenComposeAsync(this::renewed, serial));
     }
     reconcile();
   }
 
   /**
-   * Reads the roster if {@code meta} has changed, because the follower may be polling a silent
-   * replica.
+   * Handles a successful lease renewal. Rereads the roster if the metadata group's revision has
+   * advanced, because the watch may be polling an unresponsive replica.
    */
   private CompletableFuture<Void> renewed(long revision) {
     renewedNanos = now();
-    // Only after a write is it certain that a new leader has restarted the leases' time.
+    // Other leases are checked here because only a successful write proves that a new leader has
+    // restarted the lease timers.
     for (BalancerRecord other : roster().alive()) {
       if (!other.getName().equals(self.getName())
           && !roster().mastersOf(other).isEmpty()
@@ -225,8 +250,9 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   /**
-   * Ends the registration of a master on a silent host once it has missed two renewals. If the host
-   * also led {@code meta}, clients would otherwise wait for an election and then for a whole lease.
+   * Deregisters a master on an unresponsive host once it has missed two renewals. If that host also
+   * led the metadata group, clients would otherwise wait for an election and then for a full lease
+   * TTL.
    */
   private CompletableFuture<Void> evictIfOverdue(BalancerRecord master) {
     MetaTransaction eviction = changes().deregister(master);
@@ -276,7 +302,8 @@ public final class BalancerMembership implements AutoCloseable {
     if (stopping || roster == null || !pendingWrite.isDone() || level.getAsInt() < Levels.V0_6) {
       return;
     }
-    // A process replaces a live registration only at its start, so two with one name do not fight.
+    // A process replaces a live registration only at startup, so that two processes with the same
+    // name do not keep overwriting each other.
     if (!hasRegistered || !roster().isAlive(self.getName())) {
       write(this::register);
     } else {
@@ -286,14 +313,15 @@ public final class BalancerMembership implements AutoCloseable {
     }
   }
 
-  /** Starts a write. After a failure, the next tick decides anew. */
+  /** Starts a write. If the write fails, the next tick recomputes what to write. */
   private void write(Supplier<CompletableFuture<?>> commit) {
     pendingWrite = task.start(() -> commit.get().thenCompose(_ -> refresh()));
     var _ = pendingWrite.thenRunAsync(this::reconcile, serial);
   }
 
   private CompletableFuture<?> register() {
-    // A balancer that returns from a failure may fail again, so it attracts no clients.
+    // A balancer that returns after a failure may fail again, so it takes no master names from live
+    // balancers.
     if (roster().find(self.getName()).filter(this::isReturnFromFailure).isEmpty()) {
       newUntilNanos = now() + NEW_NANOS;
     }
@@ -317,7 +345,7 @@ public final class BalancerMembership implements AutoCloseable {
     return commit(changes -> changes.failOver(name), MAX_ATTEMPTS);
   }
 
-  /** Forgets a balancer that has ended, or fails with a {@link RefusedChange}. */
+  /** Removes a balancer that is no longer running, or fails with a {@link RefusedChange}. */
   public CompletableFuture<Void> remove(String name) {
     return commit(changes -> changes.remove(name), MAX_ATTEMPTS);
   }
@@ -333,7 +361,7 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   /**
-   * Hands over the master names and deregisters. The result tells whether this balancer held a
+   * Hands over the master names and deregisters. Completes with whether this balancer held a master
    * name.
    */
   public CompletableFuture<Boolean> leave() {
@@ -347,7 +375,10 @@ public final class BalancerMembership implements AutoCloseable {
                 : CompletableFuture.completedFuture(false));
   }
 
-  /** Stops renewing. Without an earlier {@link #leave}, the others report this balancer as down. */
+  /**
+   * Stops renewing the lease. Unless {@link #leave} was called first, the other balancers will
+   * report this one as down.
+   */
   @Override
   public void close() {
     stopping = true;

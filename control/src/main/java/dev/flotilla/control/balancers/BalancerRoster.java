@@ -12,11 +12,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The balancers and the Sentinel master names that {@code meta} records, as of one revision.
- * Immutable.
+ * An immutable snapshot of the registered balancers and of the holder of each Redis Sentinel master
+ * name, as stored in the metadata group at one revision.
  */
 public final class BalancerRoster {
-  // These keys are a stored format. Each of the last three is followed by a name.
+  // These prefixes are part of the persistent format. The last three are followed by a balancer
+  // name or a master name.
   public static final String PREFIX = "members/";
   static final String RECORDS = PREFIX + "balancers/";
   static final String LEASES = PREFIX + "alive/";
@@ -28,9 +29,7 @@ public final class BalancerRoster {
   private final SortedMap<String, BalancerRecord> records = new TreeMap<>();
   private final SortedMap<String, SentinelMaster> masters = new TreeMap<>();
 
-  /**
-   * @param copy the keys under {@link #PREFIX}
-   */
+  /** Parses a copy of the keys under {@link #PREFIX}. */
   public BalancerRoster(MetaCopy copy) {
     this.copy = copy;
     copy.entries().forEach((key, entry) -> parse(key, entry.value()));
@@ -52,13 +51,13 @@ public final class BalancerRoster {
     return copy.revision();
   }
 
-  /** The revision of a key's last write, or 0 if the key is absent. */
+  /** Returns the revision of the key's last write, or 0 if the key is absent. */
   long revisionOf(String key) {
     MetaCopy.Entry entry = copy.entries().get(key);
     return entry == null ? 0 : entry.revision();
   }
 
-  /** All records by name, including those of removed balancers. */
+  /** Returns all records sorted by name, including those of removed balancers. */
   public List<BalancerRecord> all() {
     return List.copyOf(records.values());
   }
@@ -75,17 +74,20 @@ public final class BalancerRoster {
     return records.values().stream().filter(each -> isAlive(each.getName())).toList();
   }
 
-  /** The live balancers that offer to serve a master name. */
+  /** Returns the live balancers that are configured to serve the master name. */
   public List<BalancerRecord> candidates(String master) {
     return alive().stream().filter(each -> each.getMastersList().contains(master)).toList();
   }
 
-  /** Where a master name points. A dead balancer keeps the name until another takes it. */
+  /**
+   * Returns the holder of the master name. A dead balancer keeps the name until another takes it
+   * over.
+   */
   public Optional<SentinelMaster> master(String name) {
     return Optional.ofNullable(masters.get(name));
   }
 
-  /** A number that grows whenever the master name moves. */
+  /** Returns a number that increases whenever the master name is reassigned. */
   public long epochOf(String master) {
     return revisionOf(MASTERS + master);
   }
@@ -105,7 +107,7 @@ public final class BalancerRoster {
         .build();
   }
 
-  /** The balancers that have not been removed, by name. */
+  /** Returns the status of the balancers that have not been removed, sorted by name. */
   public List<BalancerSummary> statuses() {
     return records.values().stream()
         .filter(each -> each.getState() != State.STATE_REMOVED)

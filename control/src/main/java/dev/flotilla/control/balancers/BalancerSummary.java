@@ -3,12 +3,13 @@ package dev.flotilla.control.balancers;
 import java.util.List;
 
 /**
- * A balancer as the status, the dashboard and {@code flotilla balancers} show it. The address of a
- * closed port is empty.
+ * A balancer's status, as shown by the cluster status, the dashboard and {@code flotilla
+ * balancers}. The address for a protocol is empty if the balancer does not listen for that
+ * protocol.
  *
  * @param state {@link #UP}, {@link #DOWN} or {@link #STOPPED}
- * @param sinceMillis when the state began; 0 = unknown
- * @param masters the Sentinel master names that point to this balancer
+ * @param sinceMillis when the balancer entered the state, or 0 if unknown
+ * @param masters the Redis Sentinel master names that point to this balancer
  */
 public record BalancerSummary(
     String name,

@@ -19,18 +19,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Decides what one balancer writes to the roster. A transaction compares the revisions that its
- * decision depends on, so only one of several competing balancers succeeds.
+ * Builds the transactions with which one balancer updates the roster (the registered balancers and
+ * the holder of each Redis Sentinel master name). Each transaction compares the revisions that it
+ * depends on, so only one of several competing balancers succeeds.
  */
 record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis) {
   /**
-   * An orchestrator replaces unnamed balancers under new addresses, so their records must expire.
+   * How long the record of an inactive balancer without a configured name is kept. An orchestrator
+   * restarts such balancers at new addresses, so their old records must expire.
    */
   static final long FORGET_UNNAMED_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
   /**
-   * Registers this balancer. It replaces one that has ended at the same address, as after a
-   * renaming.
+   * Registers this balancer. The registration replaces an inactive balancer at the same address,
+   * for example after a rename.
    */
   MetaTransaction register(long lease) {
     MetaTransaction change =
@@ -48,16 +50,19 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         && (!other.getNamed() || other.getMachine().equals(self.getMachine()));
   }
 
-  /** False while the lease has expired, or a later process uses the same name. */
+  /**
+   * Returns whether this process is registered, which is false if its lease has expired or a later
+   * process has taken its name.
+   */
   boolean isRegistered() {
     return roster.alive().stream().anyMatch(each -> each.getRunId().equals(self.getRunId()));
   }
 
   /**
-   * The most urgent change that is due.
+   * Returns the most urgent change that is due.
    *
-   * @param isNew whether this balancer has just been started on purpose, and takes its share of
-   *     several master names
+   * @param isNew whether this balancer was just started deliberately, rather than after a failure,
+   *     and should take over its share of the master names
    */
   Optional<MetaTransaction> next(boolean isNew) {
     if (!isRegistered()) {
@@ -111,13 +116,16 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         .map(this::forget);
   }
 
-  /** Has the effect of an expiry of the balancer's lease, unless it has registered again. */
+  /**
+   * Deregisters the balancer as if its lease had expired, unless it has registered again in the
+   * meantime.
+   */
   MetaTransaction deregister(BalancerRecord balancer) {
     String key = LEASES + balancer.getName();
     return ifUnchanged(key).delete(key);
   }
 
-  /** Hands over this balancer's master names, and records that it stops on purpose. */
+  /** Hands over this balancer's master names, and records a graceful shutdown. */
   MetaTransaction leave() {
     if (!isRegistered()) {
       return new MetaTransaction();
@@ -136,6 +144,8 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   /**
+   * Reassigns a master name to the next candidate.
+   *
    * @throws RefusedChange if no other balancer can serve the name
    */
   MetaTransaction failOver(String name) {
@@ -150,7 +160,8 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   /**
-   * The other candidates for a master name, in cyclic order, so that repeated failovers reach each.
+   * Returns the other candidates for a master name in round-robin order, so that repeated failovers
+   * visit all of them.
    */
   private List<BalancerRecord> successors(String name) {
     String holder = roster.master(name).map(SentinelMaster::getBalancer).orElse("");
@@ -161,7 +172,9 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   /**
-   * @throws RefusedChange if the balancer is unknown or still runs
+   * Removes an inactive balancer.
+   *
+   * @throws RefusedChange if the balancer is unknown or still running
    */
   MetaTransaction remove(String name) {
     BalancerRecord record =

@@ -1,12 +1,13 @@
 /**
- * Lease-based membership of the balancers, and the election of a master for each Sentinel name.
+ * Lease-based membership of the balancers, and leader election for each Redis Sentinel master name.
  *
- * <p>A balancer has a permanent record in {@code meta}, and a second key under a lease that it
- * renews. When the lease of a master expires, the others compete for its names by compare-and-set.
- * They wait for only half of the lease if the nodes on the master's host are silent too.
+ * <p>Each balancer has a permanent record in the metadata group, and a second key attached to a
+ * lease that the balancer renews. When a master's lease expires, the other balancers compete for
+ * its names by compare-and-set. They wait for only half of the lease if the nodes on the master's
+ * host are also unresponsive.
  *
- * <p>Unlike a textbook leader election, this one needs no fencing. Every balancer takes writes, so
- * a client that uses a former master loses nothing.
+ * <p>Unlike a textbook leader election, this election needs no fencing. Every balancer accepts
+ * writes, so a client that uses a former master loses nothing.
  */
 @NullMarked
 package dev.flotilla.control.balancers;

@@ -10,11 +10,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The control plane's calls, sent to the nodes' admin services. */
+/**
+ * Sends the control plane's status requests and membership changes to the nodes' admin services.
+ */
 public final class AdminNodeCalls implements NodeCalls {
   private static final long STATUS_SECONDS = 2;
 
-  /** A change of members is awaited this much longer than its new member may take to catch up. */
+  /**
+   * The margin by which the RPC deadline of a membership change exceeds the new member's catch-up
+   * timeout.
+   */
   private static final long CHANGE_MARGIN_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
   private final ClusterAdmin admin;

@@ -5,11 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A target of backups, for operators. The API serves this record as it is.
+ * The status of a backup target (storage location), as shown to operators. The HTTP API serializes
+ * this record directly.
  *
- * @param continuous whether {@code backup run} should be writing to it
- * @param restorableAgeMillis null = nothing can be restored, or the age is not known
- * @param limitMillis the age at which it is late; null = no further backup is expected
+ * @param continuous whether the backup service ({@code backup run}) is expected to be writing to
+ *     the target
+ * @param restorableAgeMillis the age of the newest restorable point, or null if nothing can be
+ *     restored or the age is unknown
+ * @param limitMillis the age at which the target is reported as late, or null if no further backup
+ *     is expected
  */
 public record BackupTarget(
     String name,

@@ -6,8 +6,9 @@ import dev.flotilla.control.cluster.Finding.Runbook;
 import java.util.List;
 
 /**
- * The part of a {@link Diagnosis} about balancers. Its findings are warnings, because the higher
- * severity and the exit code of {@code flotilla status} mean that a group takes no writes.
+ * Finds the balancer problems for a {@link Diagnosis}. All findings are warnings, because the
+ * higher severity and the failing exit code of {@code flotilla status} are reserved for a group
+ * that accepts no writes.
  */
 final class BalancerFindings {
   private BalancerFindings() {}

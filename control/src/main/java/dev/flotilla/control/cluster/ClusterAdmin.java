@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Client of the nodes' admin services. A node's address is the {@code host:port} of its gRPC
- * server. Methods never block. Futures complete by the deadline, and normally unless a method says
- * otherwise.
+ * A client of the nodes' admin services. A node's address is the {@code host:port} of its gRPC
+ * server. Methods never block. Futures complete by the deadline, and never exceptionally unless a
+ * method says otherwise.
  */
 public interface ClusterAdmin {
 
@@ -29,11 +29,12 @@ public interface ClusterAdmin {
       String address, TransferLeadershipRequest request, Deadline deadline);
 
   /**
-   * Changes a group's members; the node must be the group's leader.
+   * Changes a group's membership. The node must be the group's leader.
    *
-   * @param onStep called with every step but the last
-   * @return the last step; empty when the connection broke before the first, or on timeout. Fails
-   *     with {@link IllegalArgumentException} when the node rejects the request as invalid.
+   * @param onStep receives every progress message except the last
+   * @return the last progress message, or empty on timeout or if the connection broke before the
+   *     first message. The future fails with {@link IllegalArgumentException} if the node rejects
+   *     the request as invalid.
    */
   CompletableFuture<Optional<ChangeMembersProgress>> changeMembers(
       String address,
@@ -41,6 +42,6 @@ public interface ClusterAdmin {
       Deadline deadline,
       Consumer<ChangeMembersProgress> onStep);
 
-  /** Closes connections to all other nodes. */
+  /** Closes the connections to all addresses except the given ones. */
   void retainOnly(Collection<String> addresses);
 }

@@ -6,13 +6,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event in a cluster.
+ * An entry in the cluster's event timeline, either reported by a node or derived by comparing two
+ * status polls.
  *
- * @param atMillis wall clock of the observer
- * @param group name of the group; null = the whole node
- * @param node name of the node concerned; null = none
- * @param term 0 = none
- * @param text one sentence
+ * @param atMillis the time on the observer's wall clock
+ * @param group the group's name, or null if the event concerns a whole node
+ * @param node the name of the node concerned, or null if there is none
+ * @param term the Raft term, or 0 if none applies
+ * @param text a one-sentence description
  */
 public record ClusterEvent(
     long atMillis,
@@ -45,7 +46,10 @@ public record ClusterEvent(
     /** A caller began to delete a database, a prefix or a range. */
     MASS_DELETION;
 
-    /** Whether an observer of the cluster detects it; no node reports it. */
+    /**
+     * Returns whether events of this kind are detected by polling the cluster, rather than reported
+     * by a node.
+     */
     public boolean isObservedExternally() {
       return switch (this) {
         case REACHABLE, UNREACHABLE, LEADERLESS, QUORUM_LOST, AVAILABLE -> true;
@@ -65,7 +69,7 @@ public record ClusterEvent(
       };
     }
 
-    /** For example {@code step-down}. */
+    /** Returns the display name, such as {@code step-down}. */
     public String text() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -82,8 +86,8 @@ public record ClusterEvent(
   }
 
   /**
-   * Converts an event reported by a node. Empty for events that add nothing: a follower that knows
-   * its leader is implied by the leader's own event.
+   * Converts an event reported by a node. Returns empty for redundant events. For example, a
+   * follower's discovery of its leader is implied by the leader's own event.
    */
   static Optional<ClusterEvent> of(String node, NodeEvent event, EventSentences sentences) {
     Kind kind =

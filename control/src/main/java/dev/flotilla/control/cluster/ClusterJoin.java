@@ -27,7 +27,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Computes one {@link ClusterView}. */
+/** Builds a {@link ClusterView} by merging the nodes' status responses with the previous view. */
 final class ClusterJoin {
   static final IntFunction<String> NAMES_BY_ID = node -> "n" + node;
 
@@ -36,7 +36,7 @@ final class ClusterJoin {
   private final IntFunction<String> names;
   private final Map<Integer, GroupView> known = new TreeMap<>();
 
-  /** Node ids by address, from members lists and the previous view. */
+  /** The node ids by address, collected from group memberships and the previous view. */
   private final Map<String, Integer> idsByAddress = new HashMap<>();
 
   private final Map<Integer, Node> nodes = new TreeMap<>();
@@ -75,7 +75,7 @@ final class ClusterJoin {
         .forEach(member -> idsByAddress.put(member.getAddress(), member.getNode()));
   }
 
-  /** The members of all groups that the answering node hosts. */
+  /** Returns the members of all groups that the responding node hosts. */
   static Stream<MemberStatus> membersNamedBy(NodeAnswer answer) {
     return answer instanceof NodeAnswer.Answered(NodeStatus status)
         ? status.getReplicasList().stream().flatMap(replica -> replica.getMembersList().stream())
@@ -113,7 +113,10 @@ final class ClusterJoin {
   }
 
   /**
-   * @param hasTakenWrites whether an earlier view has shown the group with this id at work
+   * Builds the view.
+   *
+   * @param hasTakenWrites tests whether the group with a given id accepted writes in any earlier
+   *     view
    */
   ClusterView view(IntPredicate hasTakenWrites) {
     TreeSet<Integer> ids = new TreeSet<>(known.keySet());
@@ -195,7 +198,7 @@ final class ClusterJoin {
     return group.since(since(group));
   }
 
-  /** A member whose node has reported no replica of the group. */
+  /** Returns a placeholder for a member whose node has reported no replica of the group. */
   private Hosted absent(MemberStatus member) {
     Node node = nodes.get(member.getNode());
     if (node == null) {
@@ -204,7 +207,7 @@ final class ClusterJoin {
     return new Hosted(node, ReplicaStatus.getDefaultInstance());
   }
 
-  /** When the group last became available or unavailable for writes. */
+  /** Returns the time at which the group last became available or unavailable for writes. */
   private long since(Group group) {
     Group last = before.group(group.id()).orElse(null);
     if (last != null && last.takesWrites() == group.takesWrites()) {
@@ -289,7 +292,8 @@ final class ClusterJoin {
   }
 
   /**
-   * Events reported by nodes, and changes of reachability and leadership since the previous view.
+   * Returns the events reported by nodes, and the changes of reachability and leadership since the
+   * previous view.
    */
   private List<ClusterEvent> events(List<Group> groups, IntPredicate hasTakenWrites) {
     List<ClusterEvent> events = new ArrayList<>();
@@ -298,7 +302,8 @@ final class ClusterJoin {
     EventSentences sentences = new EventSentences(groupNames);
     for (Node node : nodes.values()) {
       Optional<Node> last = before.node(node.id());
-      // A node's first answer ends no outage, and until then it has an empty status.
+      // A node's first response is not a recovery from an outage. An empty status means that the
+      // node had never responded.
       if (last.isPresent()
           && last.get().answers() != node.answers()
           && !last.get().status().equals(NodeStatus.getDefaultInstance())) {
@@ -316,7 +321,7 @@ final class ClusterJoin {
         before
             .group(group.id())
             .flatMap(last -> availability(last, group))
-            // A group's first leader ends no outage.
+            // A group's first election is not a recovery from an outage.
             .filter(event -> event.kind() != Kind.AVAILABLE || hasTakenWrites.test(group.id()))
             .ifPresent(events::add));
     events.sort(Comparator.comparingLong(ClusterEvent::atMillis));
@@ -329,7 +334,7 @@ final class ClusterJoin {
         : event(node, Kind.UNREACHABLE, Severity.BAD, " does not answer");
   }
 
-  /** The event for a change in the group's write availability, if any. */
+  /** Returns the event for a change in the group's write availability, if any. */
   private Optional<ClusterEvent> availability(Group last, Group now) {
     if (last.hasQuorum() && !now.hasQuorum()) {
       Severity severity = now.isMeta() ? Severity.WARN : Severity.BAD;

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests the status of all nodes of a cluster, including nodes that the answers name. Has no
- * timer: the caller decides how often to poll. Keeps the last view, which supplies the last known
- * status of unreachable nodes. Thread-safe.
+ * Polls the status of all nodes of a cluster, including nodes that it discovers in the responses.
+ * The monitor has no timer, so the caller decides how often to poll. The previous view is kept to
+ * supply the last known status of unreachable nodes. Thread-safe.
  */
 public final class ClusterMonitor {
   /** Maximum number of nodes per poll. */
@@ -42,7 +42,9 @@ public final class ClusterMonitor {
   private ClusterView last = ClusterView.EMPTY;
 
   /**
-   * @param timeout for one poll of all nodes
+   * Creates a monitor.
+   *
+   * @param timeout the timeout for one poll of all nodes
    * @param stateHash whether replicas compute their state hash, which reads the whole state
    */
   public ClusterMonitor(
@@ -51,7 +53,9 @@ public final class ClusterMonitor {
   }
 
   /**
-   * @param names fallback names by id, for nodes that have never answered
+   * Creates a monitor with custom fallback names.
+   *
+   * @param names maps the id of a node that has never responded to its name
    */
   public ClusterMonitor(
       ClusterAdmin admin,
@@ -67,11 +71,11 @@ public final class ClusterMonitor {
   }
 
   /**
-   * Queries all nodes at once.
+   * Queries all nodes concurrently.
    *
-   * @param known groups whose members are queried
-   * @param addresses {@code host:port} of further nodes' gRPC servers
-   * @return completes normally, within the timeout
+   * @param known the groups whose members are queried
+   * @param addresses the {@code host:port} of additional nodes' gRPC servers
+   * @return a future that completes normally within the timeout
    */
   public CompletableFuture<ClusterView> fetchView(
       List<GroupView> known, Collection<String> addresses) {
@@ -86,9 +90,9 @@ public final class ClusterMonitor {
   }
 
   /**
-   * Queries all nodes that {@code meta} records, also those without a replica.
+   * Queries all nodes that are registered in the cluster state, including nodes without a replica.
    *
-   * @param state null = not known
+   * @param state the state stored in the metadata group, or null if unknown
    */
   public CompletableFuture<ClusterView> fetchRecorded(
       List<GroupView> known, @Nullable ClusterState state) {
@@ -97,7 +101,10 @@ public final class ClusterMonitor {
         : fetchView(known, spareAddresses(known, state)).thenApply(view -> view.with(state));
   }
 
-  /** A member is asked at the address that the caller knows, which may differ from meta's. */
+  /**
+   * Returns the addresses of the nodes that belong to no known group. Members are queried at the
+   * caller's addresses instead, which may differ from those in the cluster state.
+   */
   private static List<String> spareAddresses(List<GroupView> known, ClusterState state) {
     Map<Integer, String> addresses = state.addresses();
     known.forEach(group -> group.members().forEach(member -> addresses.remove(member.node())));
@@ -111,9 +118,12 @@ public final class ClusterMonitor {
     final Set<String> queried = new HashSet<>();
     final Map<String, NodeAnswer> answers = new LinkedHashMap<>();
 
-    /** Queries the new addresses, and then those that their answers name. */
+    /**
+     * Queries the addresses that have not been queried yet, and then any that the responses list.
+     */
     CompletableFuture<Void> query(Stream<String> addresses) {
-      // All addresses are claimed first, so that the limit cuts off named nodes, not known ones.
+      // All addresses are marked first, so that MAX_NODES excludes discovered nodes rather than
+      // known ones.
       List<String> claimed = addresses.filter(this::claim).toList();
       return CompletableFuture.allOf(
           claimed.stream().map(this::ask).toArray(CompletableFuture<?>[]::new));

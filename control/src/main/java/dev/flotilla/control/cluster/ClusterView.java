@@ -31,16 +31,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster at one moment, joined from the status of its nodes.
+ * A point-in-time view of a cluster, merged from the status of its nodes.
  *
- * @param cluster the cluster's id; empty before any node answered
- * @param groups ascending by id
- * @param nodes ascending by id; those without an id come first
- * @param events since the previous view, ascending by time
- * @param overview the wanted state and the progress towards it; null until {@link #with} adds it
- * @param quotas empty until {@link #withQuotas} adds them
- * @param refusals empty until {@link #withRefusals} adds those that one reader may see
- * @param balancers empty until {@link #withBalancers} adds them
+ * @param cluster the cluster's id, or empty until a node has responded
+ * @param groups the groups, sorted by id
+ * @param nodes the nodes, sorted by id; nodes without an id come first
+ * @param events the events since the previous view, oldest first
+ * @param overview the desired state and the progress towards it, or null until {@link #with} adds
+ *     it
+ * @param quotas the storage quotas, or empty until {@link #withQuotas} adds them
+ * @param refusals the Redis commands recently rejected for exceeding a limit, or empty until {@link
+ *     #withRefusals} adds those that the caller may see
+ * @param balancers the balancers, or empty until {@link #withBalancers} adds them
  */
 public record ClusterView(
     long atMillis,
@@ -64,15 +66,15 @@ public record ClusterView(
   }
 
   /**
-   * Joins the nodes' answers. A pure function.
+   * Merges the nodes' responses into a view. This method is a pure function.
    *
-   * <p>If two replicas claim leadership, the one in the newer term wins. A group's members come
-   * from its leader; without a leader, from the newest membership in any log; before any node
-   * answered, from {@code known}.
+   * <p>If two replicas claim leadership, the one with the higher term wins. A group's members come
+   * from its leader, or without a leader from the newest membership in any log, or from {@code
+   * known} if no node has responded yet.
    *
-   * @param before supplies the last known status of silent nodes
-   * @param known groups known to the caller; may be empty
-   * @param answers by the address queried
+   * @param before the previous view, which supplies the last known status of unreachable nodes
+   * @param known the groups known to the caller; may be empty
+   * @param answers the responses, by queried address
    */
   public static ClusterView of(
       ClusterView before, long atMillis, List<GroupView> known, Map<String, NodeAnswer> answers) {
@@ -80,8 +82,9 @@ public record ClusterView(
   }
 
   /**
-   * Adds what {@code meta} records. Groups and nodes that it has removed are left out, although a
-   * node may still report them, and so are the events of a group that is not founded yet.
+   * Returns a copy that includes the cluster state stored in the metadata group. Removed groups and
+   * nodes are omitted even if a node still reports them, as are the availability events of a group
+   * that is still bootstrapping.
    */
   public ClusterView with(ClusterState state) {
     Predicate<Node> isRemoved =
@@ -131,14 +134,17 @@ public record ClusterView(
         atMillis, cluster, groups, nodes, events, overview, quotas, refusals, known);
   }
 
-  /** The status of the nodes that answer. */
+  /** Returns the status of the nodes that responded. */
   public NodeReports reports() {
     SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
     nodes.stream().filter(Node::answers).forEach(node -> answers.put(node.id(), node.status()));
     return new NodeReports(answers);
   }
 
-  /** From the leader of {@code meta} if it answers, because the backups' labels are its time. */
+  /**
+   * Returns the backup status. The report of the metadata group's leader is preferred, because
+   * backup timestamps come from that leader's clock.
+   */
   public Optional<BackupStatus> backup() {
     List<Member> meta =
         groups.stream().filter(Group::isMeta).flatMap(group -> group.members().stream()).toList();
@@ -151,7 +157,10 @@ public record ClusterView(
         .findFirst();
   }
 
-  /** By the id of the node. Without an {@link #overview}, no node is degraded or dead. */
+  /**
+   * Returns the health of each node, by id. Without an {@link #overview}, no node is reported as
+   * degraded or dead.
+   */
   public SortedMap<Integer, HealthSummary> health() {
     SortedMap<Integer, HealthSummary> health = new TreeMap<>();
     if (overview == null) {
@@ -168,19 +177,22 @@ public record ClusterView(
     return state.specs().getOrDefault(group.id(), GroupSpec.getDefaultInstance()).getState();
   }
 
-  /** What {@code meta} records of a group; empty without an {@link #overview}. */
+  /** Returns the group's desired state, or empty without an {@link #overview}. */
   public Optional<Overview.Group> wanted(Group group) {
     return overview == null
         ? Optional.empty()
         : overview.groups().stream().filter(each -> each.id() == group.id()).findFirst();
   }
 
-  /** Whether a group is still being founded, and so is not expected to have a leader. */
+  /** Returns whether the group is still bootstrapping, and so is not expected to have a leader. */
   public boolean isFounding(Group group) {
     return wanted(group).filter(wanted -> wanted.state().equals("founding")).isPresent();
   }
 
-  /** The nodes that answer and have no replica; empty without an {@link #overview}. */
+  /**
+   * Returns the reachable nodes that have no replica, or an empty list without an {@link
+   * #overview}.
+   */
   public List<String> spareNodes() {
     if (overview == null) {
       return List.of();
@@ -193,17 +205,20 @@ public record ClusterView(
     return overview.spareNodes().stream().filter(answering::contains).toList();
   }
 
-  /** Empty without an {@link #overview}, and without the setting {@code sites}. */
+  /**
+   * Returns the sites (data centres), or an empty list if there is no {@link #overview} or the
+   * {@code sites} setting is unset.
+   */
   public List<Site> sites() {
     return overview == null ? List.of() : overview.sites();
   }
 
-  /** Between the zones; empty without an {@link #overview}. */
+  /** Returns the round-trip times between zones, or an empty list without an {@link #overview}. */
   public List<SiteRoundTrip> roundTrips() {
     return overview == null ? List.of() : overview.roundTrips();
   }
 
-  /** The cluster's problems and their remedies. */
+  /** Returns the cluster's problems and their remedies. */
   public Diagnosis diagnosis() {
     return Diagnosis.of(this);
   }
@@ -233,13 +248,14 @@ public record ClusterView(
   }
 
   /**
-   * A node.
+   * A node, as seen by the latest poll.
    *
-   * @param id 0 = an unreachable address that no other node lists
-   * @param address {@code host:port} of its gRPC server; empty when unknown
-   * @param sinceMillis wall-clock time of the last change of {@code answers}
-   * @param problem why it does not answer; empty when it does
-   * @param status its last answer; all fields are 0 or empty before the first
+   * @param id the node's id, or 0 for an unreachable address that no other node lists
+   * @param address the {@code host:port} of the node's gRPC server, or empty if unknown
+   * @param answers whether the node responded
+   * @param sinceMillis the wall-clock time at which the node last became reachable or unreachable
+   * @param problem why the node is unreachable, or empty if it responded
+   * @param status the last response; all fields are 0 or empty before the first
    */
   public record Node(
       int id,
@@ -253,14 +269,15 @@ public record ClusterView(
   /**
    * A Raft group.
    *
-   * @param kind defaults to {@code KV} for a group known only from node status, which has no kind
-   * @param slots how many it owns; 0 when unknown
-   * @param leader the reachable leader of the newest term; null = none
-   * @param term the newest known
-   * @param sinceMillis estimated wall-clock time of the last change in write availability
-   * @param changing whether a change of members is in progress
-   * @param members ascending by node
-   * @param others replicas that are not members, or not yet; ascending by node
+   * @param kind the type of state machine; defaults to {@code KV} for a group known only from node
+   *     status, which omits the kind
+   * @param slots the number of slots that the group owns, or 0 if unknown
+   * @param leader the reachable leader with the highest term, or null if there is none
+   * @param term the highest known term
+   * @param sinceMillis the estimated wall-clock time of the last change in write availability
+   * @param changing whether a membership change is in progress
+   * @param members the members, sorted by node id
+   * @param others the replicas that are no longer or not yet members, sorted by node id
    */
   public record Group(
       int id,
@@ -279,7 +296,7 @@ public record ClusterView(
       others = List.copyOf(others);
     }
 
-    /** Whether this is the control-plane group. Data requests do not depend on it. */
+    /** Returns whether this is the metadata group, on which data requests do not depend. */
     boolean isMeta() {
       return GroupView.isMeta(name, kind);
     }
@@ -292,25 +309,28 @@ public record ClusterView(
       return members.stream().filter(member -> member.node().id() == node).findFirst();
     }
 
-    /** Voters, without those that a change in progress removes. */
+    /** Returns the voters, except those that a membership change is removing. */
     public List<Member> voters() {
       return members.stream().filter(member -> member.voter() && !member.leaving()).toList();
     }
 
-    /** Voters that do not count towards a quorum now. */
+    /** Returns the voters that currently do not count towards a quorum. */
     public List<Member> missingVoters() {
       return voters().stream()
           .filter(member -> !member.state().isActive() && !member.isHeardByLeader())
           .toList();
     }
 
-    /** How many missing voters must return for a quorum; 0 = the group has one. */
+    /**
+     * Returns how many missing voters must return to restore a quorum, or 0 if the group has a
+     * quorum.
+     */
     public int lackingForQuorum() {
       int voters = voters().size();
       return Math.max(0, voters / 2 + 1 - (voters - missingVoters().size()));
     }
 
-    /** As in {@code 1 of 3 voters answers}. */
+    /** Returns a text such as {@code 1 of 3 voters answers}. */
     String answeringVoters() {
       int voters = voters().size();
       int answering = voters - missingVoters().size();
@@ -321,7 +341,10 @@ public record ClusterView(
       return lackingForQuorum() == 0;
     }
 
-    /** Whether the group has a quorum and a reachable leader whose state serves clients. */
+    /**
+     * Returns whether the group has a quorum and a reachable leader whose state machine is serving
+     * clients.
+     */
     public boolean takesWrites() {
       return leader != null
           && leader.replica().getAppliedIndex() > 0
@@ -340,11 +363,12 @@ public record ClusterView(
   /**
    * A replica of a group.
    *
-   * @param replica its last status; all fields are 0 or empty before the first
-   * @param leaving an outgoing voter of a change in progress
-   * @param lag entries of the leader's log that the replica is not known to have; null without a
-   *     leader
-   * @param sinceContactMillis since the last contact between it and the leader; null when unknown
+   * @param replica the last reported status; all fields are 0 or empty before the first report
+   * @param leaving whether the replica is an outgoing voter of a membership change in progress
+   * @param lag the number of the leader's log entries that the replica is not known to have, or
+   *     null without a leader
+   * @param sinceContactMillis the time since the last contact between the replica and the leader,
+   *     or null if unknown
    */
   public record Member(
       Node node,
@@ -354,10 +378,16 @@ public record ClusterView(
       boolean leaving,
       @Nullable Long lag,
       @Nullable Long sinceContactMillis) {
-    /** Longer than the time after which a leader without a quorum steps down. */
+    /**
+     * The maximum age of a contact that counts as recent. It exceeds the time after which a leader
+     * without a quorum steps down.
+     */
     private static final long RECENT_CONTACT_MILLIS = 2_000;
 
-    /** Whether the node is unreachable from here but still responds to the group's leader. */
+    /**
+     * Returns whether the node is unreachable from this process but still responds to the group's
+     * leader.
+     */
     boolean isHeardByLeader() {
       return state == State.UNREACHABLE
           && lag != null
@@ -365,29 +395,34 @@ public record ClusterView(
           && sinceContactMillis < RECENT_CONTACT_MILLIS;
     }
 
-    /** Why the replica does not work, in a few words; empty when it does. */
+    /**
+     * Returns a short description of why the replica is not working, or an empty string if it is.
+     */
     public String problem() {
       return node.answers() ? replica.getFailure() : node.problem();
     }
   }
 
-  /** State of a replica, as it reports itself or as others see it. */
+  /** The state of a replica, as reported by the replica or observed by the poller. */
   public enum State {
     LEADER,
     FOLLOWER,
     CANDIDATE,
     LEARNER,
-    /** Stopped after an error. */
+    /** The replica stopped after an error. */
     FAILED,
-    /** Waits to become a member. */
+    /** The replica is waiting to become a member. */
     JOINING,
-    /** Lost its data, so another incarnation of its node is registered. */
+    /**
+     * The replica lost its data, so its identity differs from the one that the group has registered
+     * for its node.
+     */
     REPLACED,
     REMOVED,
-    /** Did not answer when last queried. */
+    /** The node did not respond to the last poll. */
     UNREACHABLE;
 
-    /** Whether a voter in this state counts towards a quorum. */
+    /** Returns whether a voter in this state counts towards a quorum. */
     public boolean isActive() {
       return switch (this) {
         case LEADER, FOLLOWER, CANDIDATE, LEARNER -> true;

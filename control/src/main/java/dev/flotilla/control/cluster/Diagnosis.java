@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 
 /**
  * A cluster's problems and their remedies, as shown by the command line, the readiness probe and
- * the dashboard. A pure function of a {@link ClusterView}.
+ * the dashboard. A diagnosis is a pure function of a {@link ClusterView}.
  *
- * @param findings the most severe first; empty when all is well
- * @param lostShare share of all keys, from 0 to 1, whose group takes no writes; 0 when the groups'
- *     slots are not known
- * @param conclusion one sentence about the whole cluster
+ * @param findings the problems, most severe first; empty if the cluster is healthy
+ * @param lostShare the fraction of all keys whose group accepts no writes, or 0 if the groups'
+ *     slots are unknown
+ * @param conclusion a one-sentence summary for the whole cluster
  */
 public record Diagnosis(List<Finding> findings, double lostShare, String conclusion) {
   /** A voter this many entries behind its leader counts as lagging. */
@@ -39,10 +39,16 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
   /** An election that takes longer is considered stuck. */
   static final long ELECTION_MILLIS = 5_000;
 
-  /** A recovery may lose writes, so it is not suggested while nodes are only restarting. */
+  /**
+   * How long a quorum must be lost before {@code flotilla recover} is suggested. A recovery may
+   * lose writes, so it must not be suggested while nodes are merely restarting.
+   */
   private static final long OUTAGE_MILLIS = 60_000;
 
-  /** A move takes seconds. One that has run or failed for this long is considered stuck. */
+  /**
+   * A move (slot migration) that has been running or failing for this long is considered stuck. A
+   * move normally takes seconds.
+   */
   static final long STUCK_MOVE_SECONDS = 60;
 
   private static final long RECENT_MILLIS = 5_000;
@@ -54,7 +60,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     findings = List.copyOf(findings);
   }
 
-  /** Whether every group with clients' data takes writes. */
+  /** Returns whether every group that stores client data accepts writes. */
   public boolean isServing() {
     return findings.stream().noneMatch(finding -> finding.severity() == Severity.BAD);
   }
@@ -63,7 +69,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     return new Examination(view).diagnosis();
   }
 
-  /** As in {@code g1, g2 and g3}, or {@code g1, g2, g3 and 7 more}. */
+  /** Formats names as {@code g1, g2 and g3}, or {@code g1, g2, g3 and 7 more}. */
   public static String list(List<String> names, String word) {
     int size = names.size();
     if (size <= 1) {
@@ -123,7 +129,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           && !group.leader().node().status().getDiskFull();
     }
 
-    /** Whether clients need the group. One for sharded keys may have no slots yet, or none left. */
+    /**
+     * Returns whether clients depend on the group. A group for sharded keys may own no slots yet,
+     * or none any more.
+     */
     private boolean hasData(Group group) {
       boolean isEmpty =
           group.kind() == GroupKind.KV
@@ -150,7 +159,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
     }
 
-    /** The text has no age, so that groups share the finding and it does not change. */
+    /**
+     * Reports stuck transaction locks. The text omits their age, so that it is stable and the
+     * findings of several groups can be merged.
+     */
     private void examine(GroupLocks locks) {
       List<String> down =
           view.groups().stream()
@@ -308,7 +320,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       add(group, Phrase.plain(group.answeringVoters()), remedy, commands, Runbook.NO_LEADER);
     }
 
-    /** Whether nodes answer, and none has ever had an entry that a recovery could start from. */
+    /**
+     * Returns whether some node responds, but no node has a committed entry that a recovery could
+     * start from.
+     */
     private boolean isEmpty() {
       return view.nodes().stream().anyMatch(Node::answers)
           && view.nodes().stream()
@@ -316,7 +331,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .allMatch(replica -> replica.getCommitIndex() == 0 && replica.getAppliedIndex() == 0);
     }
 
-    /** As in {@code start n2 or n4}; a failed replica needs a restart of its node. */
+    /**
+     * Returns a remedy such as {@code start n2 or n4}. The remedy for a failed replica is to
+     * restart its node.
+     */
     private static String start(List<Member> stopped, int needed) {
       if (needed > 1 && needed < stopped.size()) {
         List<String> all = stopped.stream().map(member -> member.node().name()).toList();
@@ -384,7 +402,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       addDown(node.name(), names(groups), node.problem() + next, silentSince(node, groups));
     }
 
-    /** No group lists such a node, so a poll may know only its address. */
+    /**
+     * Reports an unreachable node that has no replicas. No group lists such a node, so the poll may
+     * know only its address.
+     */
     private void examineWithoutReplicas(Overview.Node node) {
       HealthSummary summary = node.health();
       long since = summary == null ? 0 : summary.sinceMillis();
@@ -396,7 +417,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               addDown(node.name(), List.of(), polled.problem() + ", and has no replicas", since));
     }
 
-    /** A removal cannot be undone, so the command to paste only shows what it would do. */
+    /**
+     * Reports a node as down. Removing a node is irreversible, so the suggested command is a dry
+     * run.
+     */
     private void addDown(String node, List<String> groups, String cause, long sinceMillis) {
       findings.add(
           new Finding(
@@ -411,7 +435,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               sinceMillis));
     }
 
-    /** The earlier of a leader's last contact with the node and the first failed poll. */
+    /** Returns the earlier of a leader's last contact with the node and the first failed poll. */
     private long silentSince(Node node, List<Group> groups) {
       return groups.stream()
           .flatMap(group -> group.member(node.id()).stream())

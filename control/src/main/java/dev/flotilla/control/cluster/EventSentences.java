@@ -7,8 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Words a node's events for an operator. Nodes word them for their audit logs, whose readers rely
- * on the texts. A text that is not recognised here stays as it is.
+ * Rephrases a node's events as sentences for operators. The original texts are written for the
+ * nodes' audit logs, whose consumers depend on the exact wording. Unrecognised texts are returned
+ * unchanged.
  */
 final class EventSentences {
   private static final String CHECKPOINT = "take a checkpoint of ";
@@ -24,7 +25,10 @@ final class EventSentences {
     this.groupNames = groupNames;
   }
 
-  /** Whether it is one of the reads that every backup makes of every group. */
+  /**
+   * Returns whether the event is one of the routine reads that every backup performs on every
+   * group.
+   */
   static boolean isBackupStep(NodeEvent event) {
     return event.getText().startsWith(CHECKPOINT) || event.getResult().equals("began");
   }
@@ -46,12 +50,14 @@ final class EventSentences {
     };
   }
 
+  /** Formats an event caused by the planner, the component that places replicas and leaders. */
   private String ofPlanner(String node, NodeEvent event) {
     return switch (event.getResult()) {
       case "started" -> "the planner begins to " + event.getText();
       case "done" -> "the planner has finished its step to " + event.getText();
       case "given-up" -> "the planner has given up its step to " + event.getText();
-      default -> "the " + ofRequest(node, event); // a request by which it carries out a step
+      // The event is a request that the planner sent to execute a step.
+      default -> "the " + ofRequest(node, event);
     };
   }
 

@@ -4,16 +4,17 @@ import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import java.util.List;
 
 /**
- * One problem of a cluster and its remedy.
+ * One problem in a cluster's {@link Diagnosis}, with its remedy.
  *
- * @param severity {@code BAD}: clients fail now. {@code WARN}: none fails yet
- * @param groups names of the affected groups; may be empty
- * @param subjects names of the groups or nodes that the cause is about
- * @param cause of one subject, as in {@code 1 of 3 voters answers}
- * @param remedy for one subject, as in {@code start n2 or n4}
- * @param ofSeveral the cause and the remedy in the plural
- * @param commands to paste, for a cluster in {@code ./flotilla-data}; may be empty
- * @param sinceMillis estimated wall-clock time when the problem started
+ * @param severity {@code BAD} if client requests are failing, or {@code WARN} if none fail yet
+ * @param groups the names of the affected groups; may be empty
+ * @param subjects the names of the groups or nodes that the cause refers to
+ * @param cause the cause, worded for one subject, such as {@code 1 of 3 voters answers}
+ * @param remedy the remedy, worded for one subject, such as {@code start n2 or n4}
+ * @param ofSeveral the cause and the remedy, worded for several subjects
+ * @param commands suggested shell commands, which assume a cluster in {@code ./flotilla-data}; may
+ *     be empty
+ * @param sinceMillis the estimated wall-clock time at which the problem started
  */
 public record Finding(
     Severity severity,
@@ -53,7 +54,7 @@ public record Finding(
         sinceMillis);
   }
 
-  /** As in {@code g1: 1 of 3 voters answers; start n2 or n4}. */
+  /** Returns the finding as one line, such as {@code g1: 1 of 3 voters answers; start n2 or n4}. */
   public String text() {
     return Diagnosis.list(subjects, "and")
         + ": "

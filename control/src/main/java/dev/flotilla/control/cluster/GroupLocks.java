@@ -8,17 +8,23 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What a group holds of transactions that span groups, as its leader reports it.
+ * A group's outstanding two-phase commit state, as reported by its leader.
  *
- * @param locks locked keys
- * @param decisions committed transactions whose locks in other groups may still be there
- * @param oldestLockMillis the age of the oldest lock; 0 without one
+ * @param locks the number of locked keys
+ * @param decisions the number of committed transactions that may still hold locks in other groups
+ * @param oldestLockMillis the age of the oldest lock, or 0 if there is none
  */
 public record GroupLocks(String group, long locks, long decisions, long oldestLockMillis) {
-  /** Twice the time within which the locks of an abandoned transaction end. */
+  /**
+   * The age at which a lock counts as stuck: twice the time within which the locks of an abandoned
+   * transaction are released.
+   */
   private static final long STUCK_MILLIS = 10_000;
 
-  /** The groups that have a leader, and locks or decisions; that with the oldest lock first. */
+  /**
+   * Returns an entry for each group whose leader reports locks or decisions, ordered by lock age,
+   * oldest first.
+   */
   public static List<GroupLocks> in(ClusterView view) {
     List<GroupLocks> found = new ArrayList<>();
     for (Group group : view.groups()) {

@@ -30,7 +30,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Admin services over gRPC. Connects to a node on first use. */
+/** A gRPC client of the nodes' admin services, which connects to each node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final AddressedChannels channels;
   private final Program caller;
@@ -40,6 +40,8 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   }
 
   /**
+   * Creates a client.
+   *
    * @param balancer whether nodes should list this process among the cluster's balancers
    */
   public GrpcClusterAdmin(Network network, boolean balancer) {
@@ -111,7 +113,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   /**
    * Bootstraps the groups of a node that has no data.
    *
-   * @return why it refused; empty when it accepted, or has its groups already
+   * @return the reason for failure, or empty if the node accepted or already has its groups
    */
   public CompletableFuture<Optional<String>> bootstrap(String address, Deadline deadline) {
     BootstrapRequest request = BootstrapRequest.getDefaultInstance();
@@ -124,9 +126,10 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   }
 
   /**
-   * Raises the format of a node's folder, so that no earlier release opens it.
+   * Raises the format version of a node's data directory, so that earlier releases refuse to open
+   * it.
    *
-   * @return why it failed; empty when the folder has that format
+   * @return the reason for failure, or empty if the directory now has that format
    */
   public CompletableFuture<Optional<String>> raiseFormat(
       String address, int format, Deadline deadline) {
@@ -139,7 +142,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
         .thenApply(Call::refusal);
   }
 
-  /** Starts the call. The future completes normally when the call has ended, in whatever way. */
+  /** Starts the call. The future completes normally when the call ends, even if the call failed. */
   private <T> CompletableFuture<Call<T>> call(
       String address, Deadline deadline, Call<T> call, BiConsumer<AdminStub, Call<T>> method) {
     try {
@@ -185,7 +188,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
       return String.valueOf(status.getDescription());
     }
 
-    /** Empty when the node has answered. */
+    /** Returns why the call failed, or empty if the node replied. */
     Optional<String> refusal() {
       if (last != null) {
         return Optional.empty();
@@ -194,7 +197,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
       return Optional.of(explained ? description() : problem());
     }
 
-    /** Why there is no message, in a few words. */
+    /** Returns a short description of why no message was received. */
     String problem() {
       return switch (status.getCode()) {
         case UNAVAILABLE -> "down";

@@ -14,7 +14,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Heartbeats over gRPC. Thread-safe. */
+/**
+ * Sends health-monitoring heartbeats over a dedicated gRPC connection to each node. The result of a
+ * heartbeat indicates whether TCP had to retransmit, which reveals packet loss. Thread-safe.
+ */
 public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
   private final Network network;
 

@@ -12,19 +12,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The part of a {@link Diagnosis} about nodes that run, but badly. */
+/**
+ * Finds gray failures (nodes that are running but slow or partly unreachable) for a {@link
+ * Diagnosis}.
+ */
 final class HealthFindings {
-  /** A process that starts is slow for a while. */
+  /**
+   * The uptime below which slowness is not reported, because a process is slow while it warms up.
+   */
   private static final long WARM_MILLIS = 30_000;
 
-  /** Less than the time after which the followers of a dead leader campaign. */
+  /**
+   * The maximum age of a follower's last contact that shows its leader to be alive. It is shorter
+   * than the election timeout.
+   */
   private static final long LEADER_CONTACT_MILLIS = 300;
 
   private static final Phrase CPU =
       Phrase.plain("look for a CPU limit, swapping or other busy programs");
   private static final Phrase DISK = Phrase.of("see what else uses the {disk|disks}");
 
-  /** How the reasons of {@link Scores} begin. They arrive as text, also from other releases. */
+  /**
+   * The prefixes of the reasons that {@link Scores} produces, with their plural forms. Reasons
+   * arrive as plain text, possibly from other releases.
+   */
   private static final List<Phrase> REASONS =
       List.of(
           Phrase.of("no balancer reaches {it|them}"),
@@ -47,7 +58,7 @@ final class HealthFindings {
     this.health = view.health();
   }
 
-  /** Empty when the node works well, or does not run. */
+  /** Returns the node's health problem, or empty if the node is healthy or not running. */
   Optional<Finding> of(Node node) {
     HealthSummary summary = health.get(node.id());
     boolean isWarm = node.status().getUptimeMillis() >= WARM_MILLIS;
@@ -83,15 +94,18 @@ final class HealthFindings {
     return new Phrase(text, several.replace(" of its heartbeats", " of their heartbeats"));
   }
 
-  /** What all nodes suffer alike lowers no score, but an operator should still know. */
+  /**
+   * Checks the node against absolute thresholds. Health scores compare nodes with each other, so
+   * they miss a problem that affects all nodes equally.
+   */
   private static Optional<Finding> withoutComparison(Node node, boolean isWarm) {
     NodeStatus status = node.status();
     if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
       Phrase cause = Phrase.plain("Flotilla is often paused there or gets no CPU");
       return Optional.of(finding(node, cause, CPU, Runbook.NODE_DEGRADED, 0)).filter(_ -> isWarm);
     }
-    // The report's figure is of the same seconds as its pauses. The other one remembers earlier
-    // ones.
+    // Prefer the health report's percentile, which covers the same window as the pauses checked
+    // above. The percentile in the node status also reflects earlier pauses.
     long fsync =
         status.hasHealth() ? status.getHealth().getFsyncP99Micros() : status.getFsyncP99Micros();
     Phrase cause = Phrase.plain("one fsync in a hundred takes more than 100 ms");
@@ -116,7 +130,10 @@ final class HealthFindings {
     return Phrase.of("wait; {it|they} may lead again once {it has|they have} stayed well");
   }
 
-  /** Of a group whose leader did not answer here: that leader, if its followers still hear it. */
+  /**
+   * Returns the group's leader if it is unreachable from this process but still in contact with its
+   * followers.
+   */
   Optional<Node> hiddenLeader(Group group) {
     return group.members().stream()
         .filter(member -> member.node().answers() && member.replica().getTerm() == group.term())

@@ -8,26 +8,30 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A slot that takes a large share of a busy group's requests. No move can spread that load, so it
- * is named and not acted on. The API serves this record as it is.
+ * A slot that receives a large share of a busy group's requests. Migrating slots cannot spread that
+ * load, so a hot slot is only reported. The HTTP API serializes this record directly.
  *
- * @param share of the group's requests for keys, from 0 to 1
- * @param requestsPerSecond to the slot
+ * @param share the slot's fraction of the group's key requests, from 0 to 1
+ * @param requestsPerSecond the rate of requests to the slot
  */
 public record HotSlot(String group, int slot, double share, long requestsPerSecond) {
-  /** Below this, no slot is a problem, and there are too few samples to tell. */
+  /**
+   * The request rate of a group below which no slot counts as hot, because the load is harmless and
+   * there are too few samples.
+   */
   private static final double MIN_REQUESTS_PER_SECOND = 100;
 
   private static final double MIN_SHARE = 0.2;
 
-  /** Whether a slot with this share of so many requests is hot. */
+  /** Returns whether a slot with the given share of its group's request rate is hot. */
   public static boolean isHot(double share, double groupRequestsPerSecond) {
     return groupRequestsPerSecond >= MIN_REQUESTS_PER_SECOND && share >= MIN_SHARE;
   }
 
   /**
-   * At most one for each group, the busiest first. Balancers count operations before they merge
-   * them or answer from a cache. A group's leader sees the clients that pass no balancer too.
+   * Returns at most one hot slot per group, busiest first. Two sources are combined: the balancers
+   * count operations before batching or caching hides them, and a group's leader also sees the
+   * clients that bypass the balancers.
    */
   public static List<HotSlot> in(ClusterView view) {
     List<HotSlotReport> ofBalancers =
@@ -56,7 +60,7 @@ public record HotSlot(String group, int slot, double share, long requestsPerSeco
         .max(Comparator.comparingLong(HotSlot::requestsPerSecond));
   }
 
-  /** In one sentence. */
+  /** Returns a one-sentence description. */
   public String text() {
     return String.format(
         Locale.ROOT,

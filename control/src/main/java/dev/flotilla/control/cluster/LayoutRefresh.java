@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Asks nodes for their layout, one at a time, and passes it to a router. Following {@code meta} is
- * not enough: it may be down, or have moved to other nodes than the router knows.
+ * Polls the nodes in round-robin order for the cluster layout (the groups, their members and the
+ * slot assignment), and passes it to a router. Watching the metadata group is not enough, because
+ * that group may be down or may have moved to nodes that the router does not know.
  */
 public final class LayoutRefresh implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -34,13 +35,17 @@ public final class LayoutRefresh implements AutoCloseable {
   private final RouterEnvironment environment;
   private final PeriodicTask asking;
 
-  // Only one question is open at a time, and only its callback uses these.
+  // These fields need no lock: only one request is in flight at a time, and only its callback uses
+  // them.
   private int asked;
   private long pauseNanos = FIRST_PAUSE_NANOS;
   private volatile boolean closed;
 
   /**
-   * @param seeds gRPC addresses of nodes to ask besides the members that the router knows
+   * Starts polling.
+   *
+   * @param seeds the gRPC addresses of nodes to poll in addition to the members that the router
+   *     knows
    */
   public LayoutRefresh(
       Router router, Collection<String> seeds, Network network, RouterEnvironment environment) {
@@ -48,7 +53,9 @@ public final class LayoutRefresh implements AutoCloseable {
   }
 
   /**
-   * @param listener gets each answer of a node of this cluster
+   * Starts polling with a listener.
+   *
+   * @param listener receives each layout that a node of this cluster returns
    */
   public LayoutRefresh(
       Router router,
@@ -62,7 +69,7 @@ public final class LayoutRefresh implements AutoCloseable {
     this.network = network;
     this.environment = environment;
     this.asking = environment.task("layout-refresh");
-    // Usually meta answers before the first question.
+    // The metadata group usually delivers the layout before this first poll.
     environment.timer().after(pauseNanos, this::ask);
   }
 
@@ -86,21 +93,26 @@ public final class LayoutRefresh implements AutoCloseable {
             .distinct()
             .toList();
     String address = addresses.get(Math.floorMod(asked++, addresses.size()));
-    // A node that is down is no failure of this task, and status names it anyway.
+    // An unreachable node does not count as a failure of this task, and the cluster status reports
+    // it anyway.
     return CompletableFuture.completedFuture(address)
         .thenCompose(node -> layoutOf(node, network, TIMEOUT))
         .handle((answer, _) -> Optional.ofNullable(answer))
         .thenAccept(answer -> answer.ifPresent(this::learn));
   }
 
-  /** After a recovery, {@code meta} may be on none of the nodes that the router knows. */
+  /**
+   * Returns the delay until the next poll. The delay is short while the metadata group has no known
+   * leader, because a disaster recovery may have moved that group to nodes that the router does not
+   * know.
+   */
   private long nextPauseNanos() {
     boolean lacksMeta =
         router.groups().stream().anyMatch(group -> group.isMeta() && group.leader() == null);
     return lacksMeta ? Math.min(pauseNanos, SEARCH_PAUSE_NANOS) : pauseNanos;
   }
 
-  /** Asks one node; fails with a {@code DiscoveryException}. */
+  /** Fetches the layout from one node, or fails with a {@code DiscoveryException}. */
   public static CompletableFuture<ClusterLayout> layoutOf(
       String address, Network network, Duration timeout) {
     try (LayoutSources sources = new LayoutSources(List.of(address), network, null)) {
@@ -119,7 +131,7 @@ public final class LayoutRefresh implements AutoCloseable {
     }
   }
 
-  /** Passes a layout of unknown age to a router, which keeps whatever it knows better. */
+  /** Passes a possibly stale layout to a router, which keeps any newer information that it has. */
   public static void teach(Router router, ClusterLayout layout) {
     Layout known = router.layout();
     if (layout.getEpoch() > known.slots().epoch() || layout.getLevel().getLevel() > known.level()) {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The part of a {@link Diagnosis} about Redis commands that have exceeded a limit. These findings
- * are only warnings, because the cluster serves all other commands.
+ * Reports Redis commands that recently exceeded a limit, as part of a {@link Diagnosis}. These
+ * findings are only warnings, because the cluster still serves all other commands.
  */
 final class LimitFindings {
   private static final int MAX_SHOWN_KEY_BYTES = 200;

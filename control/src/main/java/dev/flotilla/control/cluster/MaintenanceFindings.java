@@ -19,19 +19,29 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The part of a {@link Diagnosis} that no client notices yet: groups without a margin, wrong time,
- * late backups and failing tasks.
+ * Finds the problems in a {@link Diagnosis} that do not affect clients yet: groups without fault
+ * tolerance, group clocks that are ahead of the wall clock, overdue backups and failing background
+ * tasks.
  */
 final class MaintenanceFindings {
-  /** More than clocks differ by, and than a message between nodes takes. */
+  /**
+   * How far a group's clock must be ahead to be reported. The value exceeds normal clock skew and
+   * message delay.
+   */
   private static final long TIME_AHEAD_MILLIS = 60_000;
 
-  /** A time that is ahead loses an eighth of a second each second. */
+  /**
+   * A group clock that is ahead runs one eighth slower, so correcting an offset takes eight times
+   * that offset.
+   */
   private static final int CATCH_UP_FACTOR = 8;
 
   private static final int STURDY_VOTERS = 3;
 
-  /** A leader speaks to a learner many times a second. One that is silent for so long is stuck. */
+  /**
+   * The time without leader contact after which a learner counts as stuck. A leader normally
+   * contacts a learner many times per second.
+   */
   private static final long SILENT_MILLIS = 10_000;
 
   private static final Phrase CATCHING_UP =
@@ -57,12 +67,17 @@ final class MaintenanceFindings {
     return all.findings;
   }
 
-  /** Whether the finding only tells of nodes that catch up by themselves. */
+  /**
+   * Returns whether the finding only reports nodes that are catching up and need no intervention.
+   */
   static boolean isCatchUp(Finding finding) {
     return finding.cause().equals(CATCHING_UP.one());
   }
 
-  /** A cluster in which no group does better is taken to be meant so, as one on a laptop is. */
+  /**
+   * Reports groups that would not survive the loss of one node, machine or zone. If no group would
+   * survive it, the setup is assumed to be intentional, as on a laptop.
+   */
   private void examineMargins() {
     List<Group> groups =
         view.groups().stream()
@@ -122,8 +137,8 @@ final class MaintenanceFindings {
   }
 
   /**
-   * The learners that become further voters once they have caught up. The leader makes such a
-   * learner of a voter that has lost its data.
+   * Returns the learners that will become additional voters once they have caught up. A leader
+   * demotes a voter that has lost its data to such a learner.
    */
   private static List<Member> comingVoters(Group group) {
     return group.members().stream()
@@ -146,7 +161,9 @@ final class MaintenanceFindings {
   }
 
   /**
-   * @param placeOf empty = not known
+   * Reports groups whose voters are all in one failure domain.
+   *
+   * @param placeOf returns a node's failure domain, or an empty string if it is unknown
    */
   private void examinePlaces(
       List<Group> groups, String where, String plural, Function<Node, String> placeOf) {
@@ -209,7 +226,8 @@ final class MaintenanceFindings {
     String name = target.getName();
     examineTasks("the service for " + name, target.getFailingTasksList());
     if (target.getLate()) {
-      // No command to paste: the only one, which retires the target, would just end the warning.
+      // No command is suggested. The only candidate retires the backup location, which would merely
+      // silence the warning.
       add(
           "the target " + name,
           target.hasRestorableAgeMillis()
@@ -244,7 +262,10 @@ final class MaintenanceFindings {
     }
   }
 
-  /** Rounded coarsely, so that groups share a finding, and its text does not change each second. */
+  /**
+   * Formats a duration coarsely, so that the findings of several groups can be merged and their
+   * text does not change every second.
+   */
   private static String about(long millis) {
     long seconds = Math.round(millis / 1e3);
     long minutes = Math.round(seconds / 60.0);

@@ -2,15 +2,15 @@ package dev.flotilla.control.cluster;
 
 import dev.flotilla.proto.admin.v1.NodeStatus;
 
-/** Result of a status request to a node. */
+/** The result of a status request to a node. */
 public sealed interface NodeAnswer {
 
   record Answered(NodeStatus status) implements NodeAnswer {}
 
   /**
-   * The node did not answer in time.
+   * The node did not respond in time.
    *
-   * @param reason a few words, such as {@code does not answer}
+   * @param reason a short description, such as {@code does not answer}
    */
   record Unreachable(String reason) implements NodeAnswer {}
 }

@@ -2,24 +2,27 @@ package dev.flotilla.control.cluster;
 
 import java.util.regex.Pattern;
 
-/** A part of a {@link Finding}, as it is said of one subject and of several. */
+/** A fragment of a {@link Finding}'s text, in its singular and plural forms. */
 record Phrase(String one, String several) {
   private static final Pattern CHOICE = Pattern.compile("\\{([^|]*)\\|([^}]*)}");
 
   /**
-   * @param pattern as in {@code "{its disk is|their disks are} full"}
+   * Parses a pattern with singular and plural alternatives, such as {@code "{its disk is|their
+   * disks are} full"}.
    */
   static Phrase of(String pattern) {
     return new Phrase(
         CHOICE.matcher(pattern).replaceAll("$1"), CHOICE.matcher(pattern).replaceAll("$2"));
   }
 
-  /** Words that fit any number. They are taken as they are, so they may come from outside. */
+  /**
+   * Returns a phrase whose two forms are the same. The text is not parsed, so it may be untrusted.
+   */
   static Phrase plain(String text) {
     return new Phrase(text, text);
   }
 
-  /** Appends {@link #plain} words. */
+  /** Appends literal text to both forms. */
   Phrase then(String text) {
     return then(plain(text));
   }

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The part of a {@link Diagnosis} about quotas. A full one is only a warning: it does what it was
- * set for, and the cluster serves all other keys.
+ * Finds the storage quota problems for a {@link Diagnosis}. A full quota is only a warning, because
+ * the quota is working as intended and the cluster still serves all other keys.
  */
 final class QuotaFindings {
   private static final int NEARLY_FULL_PERCENT = 80;
@@ -55,7 +55,10 @@ final class QuotaFindings {
     return findings;
   }
 
-  /** The cause and the remedy are patterns of {@link Phrase#of}. */
+  /**
+   * Creates a warning. The cause and the remedy use the singular/plural pattern syntax of {@link
+   * Phrase#of}.
+   */
   private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {
     return new Finding(
         Severity.WARN,

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The part of a {@link Diagnosis} about sites. That the loss of a site would stop a group is no
- * finding: two sites are meant so, and otherwise the nodes that are down have findings of their
- * own.
+ * Finds the problems with sites (data centres) for a {@link Diagnosis}. A group that would become
+ * unavailable if a site failed is not reported for that reason alone. With two sites this risk is
+ * expected, and with more it results from nodes being down, which are reported separately.
  */
 final class SiteFindings {
   private SiteFindings() {}

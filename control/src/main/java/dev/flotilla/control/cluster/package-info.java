@@ -1,5 +1,5 @@
 /**
- * One view of a whole cluster, joined from the status of its nodes.
+ * Cluster monitoring: aggregates the status of all nodes into one view of the cluster.
  *
  * <p>{@link dev.flotilla.control.cluster.ClusterMonitor} queries all nodes and returns a {@link
  * dev.flotilla.control.cluster.ClusterView}. A view holds the nodes' status messages, so a new
@@ -14,7 +14,8 @@
  * }
  * }</pre>
  *
- * <p>Internal: may change at any time. Public only for the balancer and the command line.
+ * <p>This package is internal and may change at any time. Its types are public only for the
+ * balancer and the command line.
  */
 @NullMarked
 package dev.flotilla.control.cluster;

@@ -30,13 +30,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs beside the leader of {@code meta}, for as long as it leads. It keeps nothing that a
- * successor needs, and writes only by comparison, so two drivers at once are harmless.
+ * The driver: the reconciliation loop that runs on the metadata group's leader for as long as that
+ * node leads. It monitors node health, places replicas and leaders, runs moves (slot migrations)
+ * and maintains quotas, as far as the feature level (the cluster-wide version) allows. The driver
+ * keeps no state that a successor needs and writes only by compare-and-set, so two concurrent
+ * drivers are harmless.
  */
 public final class ClusterDriver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterDriver.class);
 
-  /** A round follows a new state after this time, so that one round serves many of them. */
+  /**
+   * The delay between a state update and the next reconciliation round, which lets one round handle
+   * many updates.
+   */
   private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final SerialPorts ports;
@@ -58,7 +64,9 @@ public final class ClusterDriver implements AutoCloseable {
   private boolean writing;
 
   /**
-   * @param serial runs one task at a time, in order
+   * Creates a driver.
+   *
+   * @param serial an executor that runs one task at a time, in order
    */
   public ClusterDriver(
       StateStore store,
@@ -91,7 +99,9 @@ public final class ClusterDriver implements AutoCloseable {
             });
   }
 
-  /** Passes on each copy of the state that the node sees. May be called from any thread. */
+  /**
+   * Receives each version of the cluster state that the node sees. May be called from any thread.
+   */
   public void update(ClusterState next) {
     ports.execute(() -> {
       if (next.level() < Levels.V0_2 || (state != null && next.revision() < state.revision())) {
@@ -119,7 +129,7 @@ public final class ClusterDriver implements AutoCloseable {
     }
   }
 
-  /** Runs after every new state, and whenever the nodes have reported. */
+  /** Runs one reconciliation round. A round follows every state update and every health poll. */
   private void round() {
     ClusterState basis = Objects.requireNonNull(state);
     if (writing) {
@@ -151,7 +161,10 @@ public final class ClusterDriver implements AutoCloseable {
             });
   }
 
-  /** An operator may have been quicker than the first driver; those settings stay. */
+  /**
+   * Returns the change that copies the placement settings from the cluster's configuration file
+   * into the cluster state. Settings that an operator has already stored take precedence.
+   */
   private StateChange withFileSettings(ClusterState basis) {
     Placement stored = basis.placement().toBuilder().setHasFileSettings(true).build();
     PlacementSettings first =
@@ -160,7 +173,10 @@ public final class ClusterDriver implements AutoCloseable {
         .put(StateKeys.PLACEMENT, PlacementSettings.of(stored).over(first).into(stored));
   }
 
-  /** Returns the write, if there is one. */
+  /**
+   * Plans and advances the placement of replicas and leaders. Returns the resulting write to the
+   * metadata group, if any.
+   */
   private Optional<CompletableFuture<?>> place(
       ClusterState basis, NodeReports reports, long nowNanos) {
     long nowMillis = wallMillis.getAsLong();
@@ -180,7 +196,7 @@ public final class ClusterDriver implements AutoCloseable {
                 .thenAccept(revision -> revision.ifPresent(_ -> round.tell(placement.listener()))));
   }
 
-  /** Stops driving. Calls that are in flight may still take effect. */
+  /** Stops the driver. Calls that are in flight may still take effect. */
   @Override
   public void close() {
     ports.execute(() -> {

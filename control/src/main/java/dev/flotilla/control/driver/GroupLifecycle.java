@@ -13,12 +13,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Puts founded groups on the ring, and removes drained ones. */
+/**
+ * Advances groups through their lifecycle. A bootstrapping ({@code FOUNDING}) group is activated
+ * once it serves requests, which adds it to the consistent-hash ring. A draining group is removed
+ * once all its slots have migrated away.
+ */
 final class GroupLifecycle {
-  /** An empty group stays this long, so that watches can read its last changes. */
+  /** How long a drained group is kept, so that watches can read its last changes. */
   static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** By group: since when it is known to be drained. */
+  /** The time at which each group was first seen to be drained, by group id. */
   private final SortedMap<Integer, Long> drainedSince = new TreeMap<>();
 
   private final QuotaKeeper quotas;
@@ -27,7 +31,7 @@ final class GroupLifecycle {
     this.quotas = quotas;
   }
 
-  /** The changes that are due; each stands alone. */
+  /** Returns the state changes that are due, which can be committed independently. */
   List<StateChange> next(ClusterState state, NodeReports reports, long nowNanos) {
     List<StateChange> changes = new ArrayList<>();
     for (GroupSpec spec : state.specs().values()) {

@@ -11,16 +11,17 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends the moves of leaderships that {@code meta} records. The leader's own {@link NodeAgent}
- * carries them out, so the driver needs no right to give orders to other nodes.
+ * Tracks the leadership transfers that are recorded in the metadata group, and clears each when it
+ * completes or times out. The {@link NodeAgent} on the current leader performs the transfer, so the
+ * metadata group's leader needs no permission to send such commands to other nodes.
  */
 final class LeaderMoves {
-  /** A transfer that has failed is given up after this time, and planned again. */
+  /** The time after which an unfinished transfer is abandoned, so that it can be planned again. */
   static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private record Seen(LeaderMove move, long sinceNanos) {}
 
-  /** By group. */
+  /** The transfers in progress, by group id. */
   private final SortedMap<Integer, Seen> seen = new TreeMap<>();
 
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {

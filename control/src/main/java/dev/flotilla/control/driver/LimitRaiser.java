@@ -21,16 +21,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Carries out an order to raise the limit of values. It raises every group, and only then the
- * cluster's settings, which balancers follow and new groups begin with. So no balancer lets a value
- * in that some group refuses. All methods and callbacks run on the driver's serial executor.
+ * Executes a request to raise the maximum value size. The limit is raised in every group first, and
+ * only then in the cluster settings, which balancers watch and new groups start from. A balancer
+ * therefore never admits a value that some group would reject. All methods and callbacks run on the
+ * control loop's serial executor.
  */
 final class LimitRaiser {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final GroupCalls calls;
 
-  /** By group: the limit that it has confirmed. */
+  /** The limit that each group has confirmed, by group id. */
   private final Map<Integer, Integer> raised = new HashMap<>();
 
   private final Set<Integer> sending = new HashSet<>();
@@ -39,7 +40,10 @@ final class LimitRaiser {
     this.calls = calls;
   }
 
-  /** Sends the order to the groups that lack it. Returns the last step once none does. */
+  /**
+   * Sends the new limit to the groups that have not confirmed it. Once all have, returns the change
+   * that updates the cluster settings.
+   */
   Optional<StateChange> next(ClusterState state) {
     RaiseValueLimit order = state.raise().orElse(null);
     if (order == null) {
@@ -63,7 +67,10 @@ final class LimitRaiser {
             .delete(StateKeys.RAISE));
   }
 
-  /** A later round repeats it, unless it succeeds. */
+  /**
+   * Sends the request unless one is in flight. After a failure, a later call of {@link #next}
+   * retries.
+   */
   private void send(int group, RaiseValueLimit order) {
     if (sending.add(group)) {
       ByteString command = Command.newBuilder().setRaiseValueLimit(order).build().toByteString();

@@ -30,31 +30,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of the control plane that runs on every node. It opens and deletes replicas by the
- * {@link ReplicaPlan}. Of the groups that the node leads, it writes the members to {@code meta},
- * and transfers the leadership when {@code meta} says so. On the leader of {@code meta} it writes
- * the first state and runs the driver.
+ * The reconciliation loop that runs on every node. The agent opens and deletes replicas according
+ * to the {@link ReplicaPlan}. For the groups that the node leads, it publishes their membership to
+ * the metadata group and performs the leadership transfers recorded there. On the metadata group's
+ * leader, it also writes the initial cluster state and runs the driver (the cluster-wide control
+ * loop).
  *
- * <p>It works in rounds, one at a time, and each compares the node's status with the newest state.
- * A round follows every new state, every {@link #wake}, and every round that had work or failed.
- * All methods and callbacks run on the serial executor.
+ * <p>The agent runs one round at a time, and each round compares the node's status with the newest
+ * cluster state. A round follows every state update, every {@link #wake}, and every round that had
+ * work to do or failed. All methods and callbacks run on the serial executor.
  */
 public final class NodeAgent implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeAgent.class);
   private static final long FIRST_PAUSE_NANOS = 50_000_000L;
   private static final long MAX_PAUSE_NANOS = 5_000_000_000L;
 
-  /** Keeps one write to {@code meta} within the limits of a transaction. */
+  /** Keeps one write to the metadata group within the transaction size limits. */
   private static final int MAX_GROUPS_PER_WRITE = 100;
 
   /** The node that the agent runs on. Its futures may complete on any thread. */
   public interface Node {
     CompletableFuture<NodeStatus> status();
 
-    /** The groups with data on the node, open or not. */
+    /** Returns the groups that have data on the node, whether or not their replicas are open. */
     Set<Integer> storedGroups();
 
-    /** The state has the group's limits and first slots. */
+    /** Opens a replica. The cluster state supplies the group's limits and initial slots. */
     CompletableFuture<?> open(ReplicaPlan.Open replica, ClusterState state);
 
     CompletableFuture<?> delete(ReplicaPlan.Delete replica);
@@ -62,10 +63,13 @@ public final class NodeAgent implements AutoCloseable {
     /** Transfers the leadership of a group that the node leads. */
     CompletableFuture<?> transfer(TransferLeadershipRequest request);
 
-    /** Writes the first state to {@code meta}, unless there is one; see {@link Genesis#found}. */
+    /**
+     * Writes the initial cluster state to the metadata group, unless a state exists; see {@link
+     * Genesis#found}.
+     */
     CompletableFuture<?> found();
 
-    /** Called when the node begins to lead {@code meta}. */
+    /** Creates the driver when the node becomes the metadata group's leader. */
     ClusterDriver newDriver();
   }
 
@@ -90,8 +94,10 @@ public final class NodeAgent implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param meta the id of the group {@code meta}
-   * @param joins see {@link ReplicaPlan#of}
+   * Creates an agent.
+   *
+   * @param meta the id of the metadata group
+   * @param joins the groups that an operator has told the node to host, even if it is not a member
    */
   public NodeAgent(
       Node node,
@@ -110,7 +116,10 @@ public final class NodeAgent implements AutoCloseable {
     this.backoff = new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
   }
 
-  /** Takes a state that was read from {@code meta}, and is not older than the one before. */
+  /**
+   * Receives a cluster state read from the metadata group, which must not be older than the
+   * previous one.
+   */
   public void update(ClusterState newest) {
     state = newest;
     if (driver != null) {
@@ -119,7 +128,10 @@ public final class NodeAgent implements AutoCloseable {
     wake();
   }
 
-  /** Whether the event is a reason to {@link #wake}: a replica has a new role or new members. */
+  /**
+   * Returns whether the event calls for a {@link #wake}, because a replica's role or membership has
+   * changed.
+   */
   public static boolean isWokenBy(NodeEvent event) {
     return switch (event.getKind()) {
       case EVENT_KIND_LEADER,
@@ -132,7 +144,7 @@ public final class NodeAgent implements AutoCloseable {
     };
   }
 
-  /** Starts a round, at once or after the one that runs. */
+  /** Starts a round, either immediately or after the current one. */
   public void wake() {
     backoff.reset();
     begin();
@@ -147,7 +159,9 @@ public final class NodeAgent implements AutoCloseable {
   }
 
   /**
-   * @param status null when the node did not answer
+   * Runs one round.
+   *
+   * @param status the node's status, or null if the status request failed
    */
   private void round(@Nullable NodeStatus status) {
     if (closed) {
@@ -181,7 +195,7 @@ public final class NodeAgent implements AutoCloseable {
     } else if (leadsMeta) {
       work.add(node.found());
     }
-    // A node does not report every change of its role, so the driver's node checks regularly.
+    // A node does not report every role change, so the node that runs the driver also polls.
     if (status == null || !work.isEmpty() || driver != null) {
       retryLater();
     }
@@ -202,7 +216,7 @@ public final class NodeAgent implements AutoCloseable {
         .filter(replica -> replica.getRole() == Role.ROLE_LEADER);
   }
 
-  /** Each order is followed once. A round does not wait for the transfers. */
+  /** Starts each requested leadership transfer once. The round does not wait for the transfers. */
   private void transferLeaderships(ClusterState known, NodeStatus status) {
     Set<LeaderOrder> orders = new LinkedHashSet<>();
     for (ReplicaStatus replica : led(status).toList()) {
@@ -225,7 +239,10 @@ public final class NodeAgent implements AutoCloseable {
     followed = orders;
   }
 
-  /** A round does not wait for this write, because {@code meta} may be down. */
+  /**
+   * Publishes the changed memberships of the groups that the node leads. The round does not wait
+   * for this write, because the metadata group may be down.
+   */
   private void publishMembers(ClusterState known, NodeStatus status) {
     StateChange change = new StateChange(known);
     int groups = 0;
@@ -262,8 +279,9 @@ public final class NodeAgent implements AutoCloseable {
   }
 
   /**
-   * The same position is written again when nodes have moved to other addresses. The first members
-   * stay as they are until they change, so that a new cluster does not write once per group.
+   * Returns whether the stored membership should be overwritten. A membership is rewritten at the
+   * same log position if node addresses have changed. The initial membership (index 0) is kept
+   * until the members change, which saves a new cluster one write per group.
    */
   private static boolean isOutdated(Members stored, Members current) {
     boolean same =

@@ -4,23 +4,26 @@ import dev.flotilla.control.planner.Plan;
 import dev.flotilla.control.planner.PlanStep;
 import dev.flotilla.control.state.ClusterState;
 
-/** Hears what a driver plans and does. Called on the driver's thread; must not block. */
+/**
+ * Observes the replica and leader placement performed by the driver (the control loop on the
+ * metadata group's leader). Methods are called on the driver's thread and must not block.
+ */
 public interface PlacementListener {
   PlacementListener NONE = new PlacementListener() {};
 
-  /** Called in every round. */
+  /** Called with the plan computed in each iteration of the control loop. */
   default void planned(Plan plan, ClusterState state) {}
 
-  /** The step is recorded in {@code meta}. */
+  /** Called when the start of a step has been committed to the metadata group. */
   default void started(PlanStep step, ClusterState state) {}
 
   /**
-   * The step has ended. An earlier driver may have started it.
+   * Called when a step has ended, even if a previous driver started it.
    *
-   * @param done false when it was given up
+   * @param done true if the step completed, or false if it was abandoned
    */
   default void ended(PlanStep step, boolean done, ClusterState state) {}
 
-  /** The driver has stopped, and its last plan no longer holds. */
+  /** Called when the driver has stopped, which makes its last plan obsolete. */
   default void stopped() {}
 }

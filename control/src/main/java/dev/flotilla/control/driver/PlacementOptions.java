@@ -4,16 +4,18 @@ import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 
 /**
- * What a driver needs for the planner.
+ * The options for automatic replica and leader placement, which runs on the metadata group's
+ * leader.
  *
- * @param first the cluster file's settings. The first driver at level 4 records them in {@code
- *     meta}
- * @param health the recorded settings replace three of its waits
+ * @param first the settings from the cluster's configuration file, which are copied into the
+ *     metadata group once, at feature level (cluster-wide version) 4 or higher
+ * @param health the failure detection settings; the stored placement settings override the delays
+ *     after which a node is degraded, recovered or dead
  */
 public record PlacementOptions(
     PlacementSettings first, HealthSettings health, PlacementListener listener) {
 
-  /** For a cluster in which only operators' orders run. */
+  /** Options that pause automatic placement, so that only changes requested by operators run. */
   public static final PlacementOptions PAUSED =
       new PlacementOptions(
           PlacementSettings.DEFAULT.with("paused", "true"),

@@ -30,12 +30,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one write to {@code meta} of a driver's round: the steps that end and start, and the times
- * that cooldowns count from. It takes effect only if no other step or setting came between, so the
- * brakes hold for two drivers too.
+ * Builds the single placement write of one round of the driver (the control loop on the metadata
+ * group's leader). The write records the steps that start and end, such as replica moves and
+ * leadership transfers, and the timestamps that cooldowns are measured from. It commits only if no
+ * step or setting has changed concurrently, so the safety limits hold even with two drivers.
  */
 final class PlacementRound {
-  /** Keeps the write within the limits of a transaction. The next round does the rest. */
+  /**
+   * Keeps the write within the transaction size limits. The next round handles the remaining
+   * groups.
+   */
   private static final int MAX_GROUPS = 50;
 
   private final ClusterState state;
@@ -61,7 +65,9 @@ final class PlacementRound {
             .requireUnchanged(StateKeys.PLACEMENT);
   }
 
-  /** Null when the write is full. */
+  /**
+   * Returns the builder for the group's spec, or null if the write cannot include another group.
+   */
   private GroupSpec.@Nullable Builder edit(int group) {
     if (specs.size() < MAX_GROUPS) {
       specs.computeIfAbsent(
@@ -123,7 +129,10 @@ final class PlacementRound {
     }
   }
 
-  /** The step is done with this write; the mover then follows the ring. */
+  /**
+   * Changes the group's number of points on the consistent-hash ring. The step completes with this
+   * write, and slots are then migrated to match the ring.
+   */
   private void changeShare(GroupSpec.Builder spec, PlanStep step) {
     long totalBytes =
         state.ringGroups().stream().mapToLong(group -> reports.bytesOf(group.id())).sum();
@@ -140,7 +149,10 @@ final class PlacementRound {
     news.add(listener -> listener.ended(step, true, state));
   }
 
-  /** Notes when members have changed without a step, and when bytes have become uneven or even. */
+  /**
+   * Records the time at which a group's membership changed outside a planned step, and at which its
+   * data size became unbalanced. The latter is cleared when the size is balanced again.
+   */
   void noteTimes(Plan plan) {
     if (!recordsCauses) {
       return;
@@ -171,7 +183,7 @@ final class PlacementRound {
     }
   }
 
-  /** May be empty. */
+  /** Returns the accumulated change, which may be empty. */
   StateChange change() {
     specs.values().forEach(spec -> change.put(spec.build()));
     if (changesRing) {
@@ -186,7 +198,9 @@ final class PlacementRound {
     return change;
   }
 
-  /** Is called once the change is committed. */
+  /**
+   * Reports the started and ended steps to the listener. Call this after the change has committed.
+   */
   void tell(PlacementListener listener) {
     news.forEach(each -> each.accept(listener));
   }

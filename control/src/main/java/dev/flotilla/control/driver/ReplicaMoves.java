@@ -22,17 +22,23 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out the moves of replicas that {@code meta} records, by changes of members. */
+/**
+ * Executes the replica moves that are recorded in the metadata group. A replica moves from one node
+ * to another through a Raft membership change.
+ */
 final class ReplicaMoves {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMoves.class);
 
-  /** A leader that has refused a change is asked again after this time. */
+  /** The minimum interval between requests to a leader that has rejected a change. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private static final long MIN_CATCH_UP_MILLIS = TimeUnit.MINUTES.toMillis(55);
   private static final long MAX_CATCH_UP_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-  /** A third of a snapshot's rate under load, because the files are larger than the data. */
+  /**
+   * The transfer rate assumed for the catch-up timeout. It is a third of the snapshot transfer rate
+   * under load, because the files are larger than the data that they hold.
+   */
   private static final long CATCH_UP_BYTES_PER_MILLI = 4 << 10;
 
   private final NodeCalls nodes;
@@ -40,7 +46,7 @@ final class ReplicaMoves {
   /** Groups with a call in flight. */
   private final SortedSet<Integer> changing = new TreeSet<>();
 
-  // Both by group.
+  // Both maps are keyed by group id.
   private final SortedMap<Integer, Long> askedNanos = new TreeMap<>();
   private final SortedMap<Integer, Long> targetStuckSince = new TreeMap<>();
 
@@ -48,7 +54,10 @@ final class ReplicaMoves {
     this.nodes = nodes;
   }
 
-  /** Asks leaders for the changes that are missing, and ends the moves that are over. */
+  /**
+   * Requests the outstanding membership changes from the leaders, and ends the moves that have
+   * completed or been abandoned.
+   */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.specs().values()) {
       if (!spec.hasReplicaMove()) {
@@ -70,7 +79,7 @@ final class ReplicaMoves {
             .anyMatch(member -> member.getNode() == move.getTo() && member.getVoter());
   }
 
-  /** Returns whether the move is given up. */
+  /** Advances one group's move, and returns true if the move is abandoned. */
   private boolean advance(ClusterState state, NodeReports reports, GroupSpec spec, long nowNanos) {
     int group = spec.getId();
     int from = spec.getReplicaMove().getFrom();
@@ -83,10 +92,11 @@ final class ReplicaMoves {
     boolean left =
         !leader.getVotersList().contains(from) && !leader.getLearnersList().contains(from);
     if (arrived && left) {
-      return false; // the group's leader records it
+      return false; // The group's leader will publish the new membership.
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
-    // A move that cannot end would hold up the group's repairs, and the restarts of its nodes.
+    // A move that cannot finish must time out, or it would block the group's repairs and the
+    // restarts of its nodes.
     boolean works = reports.whyCannotReceive(to, group).isEmpty();
     if (works) {
       targetStuckSince.remove(group);

@@ -17,32 +17,41 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas that a node opens and deletes so that it hosts what {@code meta} says. Nodes follow
- * {@code meta}; no call founds a group.
+ * The replicas that a node must open and delete to match the cluster state in the metadata group.
+ * Nodes act on that state alone; there is no RPC that creates a group.
  *
- * <p>A node hosts a group of which it is a member, a founder, or the target of a replica move. It
- * deletes a replica when the group is removed, or when {@code meta} has a committed membership
- * without the node that is at least as new as the replica's own. A stale state therefore deletes no
- * voter. Below level 3 the plan is empty.
+ * <p>A node hosts a group if it is a member, a founder (one of the initial voters that bootstrap
+ * the group), or the destination of a replica move. It deletes a replica when the group is removed,
+ * or when the cluster state has a committed membership that excludes the node and is at least as
+ * new as the replica's own. A stale state therefore never deletes a voter. Below feature level
+ * (cluster-wide version) 3, the plan is empty.
  */
 public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   /**
-   * @param founders the first voters, if this node's disk is one of them; otherwise empty
-   * @param isNew whether the node founds the group. Otherwise a replica without data waits for the
-   *     group's leader
+   * A replica to open.
+   *
+   * @param founders the initial voters if this node, with its current data directory, is one of
+   *     them; otherwise empty
+   * @param isNew whether the node bootstraps the group. If not, a replica without data waits for
+   *     the group's leader
    */
   public record Open(
       int group, String name, GroupKind kind, List<Integer> founders, boolean isNew) {}
 
   /**
-   * @param incarnation of the replica; 0 = whichever the node has
+   * A replica to delete.
+   *
+   * @param incarnation the random id of the replica instance to delete, or 0 for any instance
    */
   public record Delete(int group, long incarnation) {}
 
   /**
-   * @param node its id, the incarnation of its folder, and all its open replicas
-   * @param stored the groups that have data on the node, open or not
-   * @param joins groups that an operator has told the node to host, whether it is a member or not
+   * Computes the plan for a node.
+   *
+   * @param node the node's status, which supplies its id, the id of its data directory and all its
+   *     open replicas
+   * @param stored the groups that have data on the node, whether open or not
+   * @param joins the groups that an operator has told the node to host, even if it is not a member
    */
   public static ReplicaPlan of(
       ClusterState state, NodeStatus node, Set<Integer> stored, Set<Integer> joins) {
@@ -59,14 +68,16 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
           delete.add(new Delete(group, 0));
         }
       } else if (replica == null) {
-        // An unwanted replica is opened too: only its own log tells whether it may be deleted.
+        // An unwanted replica is opened too, because only its own log shows whether it may be
+        // deleted.
         if (wanted || stored.contains(group)) {
           open.add(opening(spec, node.getNode(), node.getIncarnation()));
         }
       } else if (replica.getMembersCount() == 0
           && replica.getTerm() == 0
           && opening(spec, node.getNode(), node.getIncarnation()).isNew()) {
-        // The node has opened it from its cluster file, and waits for a leader.
+        // The node opened this replica from its configuration file without bootstrapping it, so the
+        // replica is waiting for a leader.
         open.add(opening(spec, node.getNode(), node.getIncarnation()));
       } else if (!wanted && isRemovalCommitted(state.groups().get(group), replica)) {
         delete.add(new Delete(group, replica.getIncarnation()));
@@ -76,10 +87,10 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   /**
-   * How a node opens a group.
+   * Returns the parameters with which a node opens its replica of a group.
    *
-   * @param incarnation of the node's folder. A wiped disk has another one, so it cannot found the
-   *     group a second time (H50)
+   * @param incarnation the random id of the node's data directory. A wiped disk gets a new id, so
+   *     it cannot bootstrap the group a second time (H50 in docs/internals/hazards.md)
    */
   public static Open opening(GroupSpec spec, int node, long incarnation) {
     boolean founder =
@@ -101,14 +112,14 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   private static boolean isRemovalCommitted(@Nullable GroupLayout group, ReplicaStatus replica) {
-    // Members at index 0 are the cluster file's. No leader has committed them, and the migration
-    // from format 1 may have founded the group on other nodes.
+    // A membership at index 0 comes from the configuration file. No leader has committed it, and
+    // the migration from storage format 1 may have bootstrapped the group on other nodes.
     return group != null
         && (group.getMembers().getIndex() > 0 || replica.getMembersCount() == 0)
         && !isOlder(group.getMembers(), replica.getMembershipTerm(), replica.getMembershipIndex());
   }
 
-  /** Whether the members are from before this position of their group's log. */
+  /** Returns whether the membership precedes the given position in its group's log. */
   static boolean isOlder(Members members, long term, long index) {
     return members.getTerm() < term || (members.getTerm() == term && members.getIndex() < index);
   }

@@ -18,8 +18,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The driver's ports, with every callback and timer on one executor, so that the code which decides
- * needs no locks. After {@link #close} nothing is called back.
+ * Wraps the control loop's asynchronous dependencies so that all their callbacks and timers run on
+ * one serial executor, and the control logic needs no locks. No callback runs after {@link #close}.
  */
 final class SerialPorts {
   private final Executor serial;
@@ -29,7 +29,10 @@ final class SerialPorts {
     this.serial = serial;
   }
 
-  /** May be called from any thread. */
+  /**
+   * Runs the task on the executor unless this object has been closed. May be called from any
+   * thread.
+   */
   void execute(Runnable task) {
     serial.execute(() -> {
       if (!closed) {
@@ -38,7 +41,7 @@ final class SerialPorts {
     });
   }
 
-  /** Must be called on the executor. */
+  /** Suppresses all further callbacks. Must be called on the executor. */
   void close() {
     closed = true;
   }
@@ -112,7 +115,8 @@ final class SerialPorts {
         new RouterEnvironment.Timer() {
           @Override
           public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
-            // A timer that has fired may still wait for the executor when it is cancelled.
+            // A timer may be cancelled after it has fired, while its task is still queued on the
+            // executor.
             AtomicBoolean cancelled = new AtomicBoolean();
             Runnable unlessCancelled =
                 () -> {

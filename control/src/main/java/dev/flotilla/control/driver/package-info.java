@@ -1,6 +1,7 @@
 /**
- * Brings the cluster to the state that {@code meta} records as wanted. One driver runs beside the
- * leader of {@code meta}; nodes open and delete their replicas by following the same records.
+ * Reconciliation loops that bring the cluster to the desired state stored in the metadata group.
+ * The driver (the cluster-wide control loop) runs on the metadata group's leader. Each node watches
+ * the same state, and opens and deletes its own replicas accordingly.
  */
 @NullMarked
 package dev.flotilla.control.driver;

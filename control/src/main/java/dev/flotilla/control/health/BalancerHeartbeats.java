@@ -14,8 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * A balancer's part of health. It tells the nodes that it reaches which nodes it does not reach, so
- * the driver learns that even if its own node is among them. It ends with its timer.
+ * Sends a balancer's heartbeats to all nodes that host a replica. Each heartbeat lists the nodes
+ * that the balancer cannot reach, so the health monitor on the metadata group's leader learns of
+ * them even if its own node is among them. The heartbeats stop when the environment's timer shuts
+ * down.
  */
 public final class BalancerHeartbeats {
   static final int MAX_UNREACHABLE = 64;
@@ -43,7 +45,10 @@ public final class BalancerHeartbeats {
     environment.timer().after(settings.intervalNanos(), this::beat);
   }
 
-  /** Whether a majority of any group's members has answered lately. Any thread may ask. */
+  /**
+   * Returns whether a majority of at least one group's members has responded recently. May be
+   * called from any thread.
+   */
   public boolean reachesMajority() {
     List<Integer> silent = silentNodes;
     return layout.get().groups().stream()
@@ -54,8 +59,8 @@ public final class BalancerHeartbeats {
   }
 
   /**
-   * Whether the host of an address has nodes, and none of them has answered lately. Any thread may
-   * ask.
+   * Returns whether the address's host runs nodes and none of them has responded recently. May be
+   * called from any thread.
    */
   public boolean isHostSilent(String address) {
     List<Integer> silent = silentNodes;
@@ -87,7 +92,10 @@ public final class BalancerHeartbeats {
             .build());
   }
 
-  /** Below level 4 a node may run a release that takes no heartbeats. */
+  /**
+   * Returns the addresses to send heartbeats to, by node id. The map is empty below feature level
+   * (cluster-wide version) 4, where a node may run a release without heartbeat support.
+   */
   private static Map<Integer, String> targets(Layout layout) {
     Map<Integer, String> targets = new TreeMap<>();
     if (layout.level() >= Levels.V0_3) {

@@ -20,11 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The driver's part of health: asks every node for its report once per interval, and keeps the
- * marks in {@code meta} up to date. No node waits for another's answer.
+ * Polls every node's status once per interval, and keeps the health marks (the stored records of
+ * which nodes are suspect, dead or degraded) up to date in the metadata group. The monitor runs on
+ * that group's leader. Nodes are polled independently, so a slow node delays no other.
  *
- * <p>All methods, and all callbacks of its ports, must run on one serial executor. It ends when its
- * timer no longer calls back.
+ * <p>All methods, and all callbacks of the constructor's arguments, must run on one serial
+ * executor. The monitor stops when its timer stops firing.
  */
 public final class HealthMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
@@ -44,7 +45,10 @@ public final class HealthMonitor {
   private boolean writing;
 
   /**
-   * @param onAssessed called once per interval, when {@link #view} and {@link #reports} are new
+   * Creates a monitor.
+   *
+   * @param onAssessed called once per interval, after {@link #view} and {@link #reports} have been
+   *     refreshed
    */
   public HealthMonitor(
       StateStore store,
@@ -64,7 +68,7 @@ public final class HealthMonitor {
     this.tracker = new HealthTracker(now());
   }
 
-  /** Takes the newest state. The first one starts the monitor. */
+  /** Receives the newest cluster state. The first call starts the monitor. */
   public void update(ClusterState next) {
     boolean isFirst = state == null;
     state = next;
@@ -73,12 +77,15 @@ public final class HealthMonitor {
     }
   }
 
-  /** A node that has not answered this driver yet is suspect. Needs an {@link #update} first. */
+  /**
+   * Returns the health of all nodes. A node that has not yet responded to this monitor is suspect.
+   * {@link #update} must have been called first.
+   */
   public HealthView view() {
     return tracker.view(state(), settings.apply(state()));
   }
 
-  /** The newest status of each node that is alive. It may be two seconds old. */
+  /** Returns the latest status of each live node, which may be up to two seconds old. */
   public NodeReports reports() {
     return tracker.reports();
   }
@@ -86,7 +93,8 @@ public final class HealthMonitor {
   private void ask() {
     HealthSettings current = settings.apply(state());
     environment.timer().after(current.intervalNanos(), this::ask);
-    // Most answers have arrived by then. A later one counts the next time.
+    // Most responses arrive within a fifth of the interval. Later ones count in the next
+    // assessment.
     environment.timer().after(current.intervalNanos() / 5, () -> assessments.run(this::assess));
     polls.run(() -> askAll(current));
   }

@@ -17,25 +17,31 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A node's part of health. It sends heartbeats to the next two nodes by id, so a node has up to
- * four links in a cluster of any size, and sums up the last window in a report. It ends with its
- * timer, which should have nothing else to do: a late timer counts as a pause of the process.
- * Thread-safe.
+ * Measures the local node's health, and summarizes a sliding window in a report. The reporter sends
+ * heartbeats to the next two nodes by id, so each node has at most four links in a cluster of any
+ * size. It stops when its timer shuts down. The timer should be dedicated to this class, because a
+ * late tick counts as a process pause. Thread-safe.
  */
 public final class HealthReporter {
   private static final int NEIGHBOURS = 2;
   private static final int MAX_BALANCERS = 64;
 
-  /** A node with fewer requests and fsyncs in a window is idle: no client waits for its verdict. */
+  /**
+   * A node with fewer requests and fsyncs per window counts as idle. Slower fault detection is then
+   * acceptable, because no client is affected.
+   */
   private static final int IDLE_OPERATIONS = 20;
 
-  /** An idle node sends heartbeats on one of this many timers. */
+  /** An idle node sends heartbeats only once per this many ticks. */
   private static final int IDLE_BEATS = 3;
 
-  /** The percentile leaves out at least this many fsyncs, because few say little. */
+  /**
+   * The minimum number of slowest fsyncs that the percentile excludes, because so few samples are
+   * not significant.
+   */
   private static final int FSYNC_OUTLIERS = 3;
 
-  // Positions in the totals.
+  // Indexes into the totals array. The fsync histogram starts at FSYNCS.
   private static final int TIMERS = 0;
   private static final int LATE_TIMERS = 1;
   private static final int GC = 2;
@@ -61,10 +67,15 @@ public final class HealthReporter {
   private Map<Integer, String> neighbours = Map.of();
   private long neighboursRevision = -1;
 
-  /** The time for which the process has run, without its pauses. */
+  /** How long the process has been running, excluding pauses. */
   private long runNanos;
 
+  /**
+   * The value of {@code runNanos} after which the node reports that it receives no balancer
+   * heartbeats.
+   */
   private long balancerDueRunNanos;
+
   private long beats;
 
   public HealthReporter(
@@ -87,9 +98,9 @@ public final class HealthReporter {
   }
 
   public synchronized void start() {
-    // After a loss it takes more heartbeats to tell a bad network from bad luck.
+    // After a packet loss, sample faster to distinguish a faulty network from an isolated loss.
     long mean = hasLosses() ? settings.intervalNanos() / 10 : settings.intervalNanos() * 2 / 5;
-    // With a fixed period the timer could always miss a periodic pause.
+    // Add jitter, because a timer with a fixed period could always miss a periodic pause.
     long delay = mean / 2 + environment.random().nextLong(mean);
     long due = now() + delay;
     environment.timer().after(delay, () -> beat(delay, due));
@@ -98,7 +109,7 @@ public final class HealthReporter {
   private synchronized void beat(long delayNanos, long dueNanos) {
     long now = now();
     long lateNanos = Math.max(0, now - dueNanos);
-    // A long pause also counts for the timers that it has prevented.
+    // The ticks that a long pause has skipped also count as late.
     long missed = lateNanos / Math.max(delayNanos, settings.intervalNanos() * 2 / 5);
     totals[TIMERS] += 1 + missed;
     totals[LATE_TIMERS] += lateNanos > settings.intervalNanos() / 20 ? 1 + missed : 0;
@@ -139,7 +150,10 @@ public final class HealthReporter {
     return totals;
   }
 
-  /** Below level 4 a node may run a release that takes no heartbeats. */
+  /**
+   * Selects the nodes to send heartbeats to. There are none below feature level (cluster-wide
+   * version) 4, where a node may run a release without heartbeat support.
+   */
   private void findNeighbours(ClusterState known) {
     if (known.revision() != neighboursRevision && known.level() >= Levels.V0_3) {
       neighboursRevision = known.revision();
@@ -154,9 +168,9 @@ public final class HealthReporter {
   }
 
   /**
-   * Takes the report in a balancer's heartbeat.
+   * Records the report carried by a balancer's heartbeat.
    *
-   * @param caller the same for all heartbeats of one connection
+   * @param caller an id that is the same for all heartbeats on one connection
    */
   public synchronized void heard(long caller, BalancerReport report) {
     balancerDueRunNanos = runNanos + settings.silenceNanos();
@@ -174,7 +188,7 @@ public final class HealthReporter {
   public synchronized HealthReport report() {
     long[] growth = recent.growth();
     float nanos = (float) recent.nanos();
-    // A few late timers of a process that starts are no share yet.
+    // The minimum denominator keeps a few late ticks at startup from producing a large fraction.
     float timers = Math.max(RecentCounts.STEPS, growth[TIMERS]);
     return HealthReport.newBuilder()
         .setPausedShare(growth[LATE_TIMERS] / timers)
@@ -188,7 +202,10 @@ public final class HealthReporter {
         .build();
   }
 
-  /** Interpolated within a power of two; 0 = there were too few. */
+  /**
+   * Returns the 99th percentile of a histogram with power-of-two buckets, interpolated within the
+   * bucket, or 0 if there are too few samples.
+   */
   private static long p99Nanos(long[] counts) {
     long total = Arrays.stream(counts).sum();
     double rank = Math.min(0.99 * total, (double) (total - FSYNC_OUTLIERS));

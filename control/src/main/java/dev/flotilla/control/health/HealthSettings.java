@@ -3,16 +3,21 @@ package dev.flotilla.control.health;
 import java.time.Duration;
 
 /**
- * All waits of failure detection and scoring.
+ * The timing parameters of phi accrual failure detection and of node health scores, which range
+ * from 0 to 100.
  *
- * @param interval between two reports of a node, and two heartbeats of a balancer
- * @param window how far back a report looks
- * @param allowedPause a silence that failure detection adds to the usual one
- * @param minDeviation the least standard deviation that it assumes of the intervals
- * @param degradedAfter how long a score must be below 50
- * @param recoveredAfter how long the score of a degraded node must be above 80
- * @param deadAfter how long a node must be suspect
- * @param remembersReturns how long a mark says that its node is back from a silence
+ * @param interval the time between two reports of a node, and between two heartbeats of a balancer
+ * @param window the period that a report covers
+ * @param allowedPause the delay that the failure detector tolerates in addition to the usual
+ *     interval
+ * @param minDeviation the minimum standard deviation that the failure detector assumes for the
+ *     intervals
+ * @param degradedAfter how long a node's score must be below 50 before the node is degraded
+ * @param recoveredAfter how long a degraded node's score must be above 80 before the node has
+ *     recovered
+ * @param deadAfter how long a node must be suspect before it is declared dead
+ * @param remembersReturns how long a node's health record retains the time at which the node became
+ *     reachable again
  */
 public record HealthSettings(
     Duration interval,
@@ -35,7 +40,7 @@ public record HealthSettings(
           Duration.ofMinutes(10),
           Duration.ZERO);
 
-  /** With the waits that operators can set. */
+  /** Returns a copy with the given values for the delays that operators can configure. */
   public HealthSettings withWaits(
       Duration degradedAfter, Duration recoveredAfter, Duration deadAfter) {
     return new HealthSettings(
@@ -65,12 +70,15 @@ public record HealthSettings(
     return interval.toNanos();
   }
 
-  /** A process that starts on a busy machine may need this long to connect. */
+  /**
+   * Returns the time allowed for a first connection, which can be slow for a process that starts on
+   * a busy machine.
+   */
   long connectNanos() {
     return 3 * window.toNanos();
   }
 
-  /** A link without an answer for this long is silent. */
+  /** Returns the time without a heartbeat response after which a link counts as unresponsive. */
   long silenceNanos() {
     return 3 * intervalNanos();
   }

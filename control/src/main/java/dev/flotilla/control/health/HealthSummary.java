@@ -5,13 +5,14 @@ import dev.flotilla.proto.health.v1.Symptom;
 import java.util.Locale;
 
 /**
- * A node's health for operators. The API serves this record as it is.
+ * A node's health, as shown to operators. The HTTP API serializes this record directly.
  *
- * @param score from 0 to 100
- * @param state see {@link NodeHealth#state}
- * @param symptom as in {@code packet_loss}; {@code none} when nothing is wrong
- * @param reason in words; empty when nothing is wrong
- * @param sinceMillis when it became degraded or silent, on the driver's wall clock; 0 = unknown
+ * @param score the health score, from 0 (worst) to 100
+ * @param state a state such as {@code healthy} or {@code degraded}; see {@link NodeHealth#state}
+ * @param symptom a symptom such as {@code packet_loss}, or {@code none} if nothing is wrong
+ * @param reason a human-readable explanation, or empty if nothing is wrong
+ * @param sinceMillis when the node became degraded or unresponsive, on the wall clock of the
+ *     metadata group's leader, or 0 if unknown
  */
 public record HealthSummary(
     int score, String state, String symptom, String reason, long sinceMillis) {
@@ -26,14 +27,18 @@ public record HealthSummary(
         health.isAlive() ? mark.getDegradedSinceMillis() : mark.getSilentSinceMillis());
   }
 
-  /** The score only compares nodes, so it misses what most of them suffer, and a full disk. */
+  /**
+   * Returns a summary that shows an otherwise healthy node as {@code troubled} by the given cause.
+   * The score only compares nodes with each other, so it misses a full disk and problems that
+   * affect most nodes.
+   */
   public HealthSummary withFinding(String cause) {
     return "healthy".equals(state)
         ? new HealthSummary(score, "troubled", symptom, cause, sinceMillis)
         : this;
   }
 
-  /** Whether that is its symptom now. */
+  /** Returns whether the node currently shows the symptom, as opposed to recovering from it. */
   public boolean suffers(Symptom other) {
     return symptom.equals(name(other)) && !new Score(score, other, reason).isGood();
   }

@@ -21,16 +21,20 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
-/** Decides from the nodes' answers over time which are suspect, dead or degraded. */
+/**
+ * Classifies nodes as suspect, dead or degraded (persistently slow) from their status responses
+ * over time. The tracker is part of the driver (the control loop on the metadata group's leader),
+ * which stores each classification in the metadata group as a {@link HealthMark}.
+ */
 final class HealthTracker {
-  /** Keeps one write to {@code meta} within the limits of a transaction. */
+  /** Keeps one write to the metadata group within the transaction size limits. */
   private static final int MAX_MARKS_PER_WRITE = 50;
 
   private final SortedMap<Integer, NodeHistory> nodes = new TreeMap<>();
   private NodeReports reports = new NodeReports(new TreeMap<>());
   private Scores scores = new Scores(reports);
 
-  /** The time for which this driver has run. */
+  /** How long this tracker has been running, excluding stalls. */
   private long runNanos;
 
   private long lastCallNanos;
@@ -40,7 +44,10 @@ final class HealthTracker {
     lastCallNanos = nowNanos;
   }
 
-  /** While the driver stalls it asks nobody, so that time counts against no node. */
+  /**
+   * Advances the tracker's clock. The step is capped because a stalled driver polls no nodes, so
+   * the stall must not count against them.
+   */
   private void advance(long nowNanos, HealthSettings settings) {
     runNanos += Math.min(nowNanos - lastCallNanos, settings.intervalNanos() * 3 / 2);
     lastCallNanos = nowNanos;
@@ -55,7 +62,7 @@ final class HealthTracker {
     return nodes.computeIfAbsent(node, _ -> new NodeHistory(runNanos, settings));
   }
 
-  /** Is called once per interval. */
+  /** Updates the liveness and score of every node. Must be called once per polling interval. */
   void assess(ClusterState state, long nowNanos, HealthSettings settings) {
     advance(nowNanos, settings);
     Set<Integer> known = state.addresses().keySet();
@@ -91,12 +98,15 @@ final class HealthTracker {
     return heard;
   }
 
-  /** The newest report of each node that is alive. */
+  /** Returns the latest report of each live node. */
   NodeReports reports() {
     return reports;
   }
 
-  /** A node is degraded only once {@code meta} says so. */
+  /**
+   * Returns the health of all nodes. A node counts as degraded only after the metadata group has
+   * stored that classification.
+   */
   HealthView view(ClusterState state, HealthSettings settings) {
     SortedMap<Integer, NodeHealth> view = new TreeMap<>();
     nodes.forEach((node, history) -> {
@@ -120,7 +130,7 @@ final class HealthTracker {
         : Liveness.LIVENESS_SUSPECT;
   }
 
-  /** The writes that bring the marks in {@code meta} up to date; may be empty. */
+  /** Returns the change that brings the stored health marks up to date, which may be empty. */
   StateChange marks(ClusterState state, long wallMillis, HealthSettings settings) {
     StateChange change = new StateChange(state);
     if (state.level() < Levels.V0_3) {
@@ -160,11 +170,15 @@ final class HealthTracker {
             change.put(StateKeys.HEALTH + each.getKey(), each.getValue());
           }
         });
-    // Otherwise two drivers could each degrade one voter of the same group.
+    // Without this condition, two concurrent drivers could each degrade a different voter of the
+    // same group.
     return change.requireNoWrites(StateKeys.HEALTH);
   }
 
-  /** The time is in {@code meta}, because the return of a site often brings a new driver. */
+  /**
+   * Marks a node as alive, and records when it became reachable again. The time is stored in the
+   * metadata group because the driver often moves to another node when a data centre comes back.
+   */
   private static void noteReturn(
       HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
     if (mark.getSilentSinceMillis() != 0) {
@@ -177,7 +191,10 @@ final class HealthTracker {
     mark.clearLiveness().clearSilentSinceMillis();
   }
 
-  /** The nodes that should be degraded: the most urgent ones, up to a minority of each group. */
+  /**
+   * Returns the nodes that should be degraded, choosing the most urgent ones up to a minority of
+   * each group's voters.
+   */
   private Set<Integer> degraded(ClusterState state, HealthSettings settings) {
     List<Integer> candidates = new ArrayList<>();
     nodes.forEach((node, history) -> {
@@ -203,7 +220,10 @@ final class HealthTracker {
     return degraded;
   }
 
-  /** Lower is more urgent. A node that only waits for the end of its recovery gives way. */
+  /**
+   * Returns the node's priority for being degraded, where lower is more urgent. A node that is
+   * merely waiting out its recovery period comes last.
+   */
   private int urgency(int node, HealthSettings settings) {
     Score score = scores.of(node);
     if (score.symptom() == Symptom.SYMPTOM_NO_BALANCER) {
@@ -213,7 +233,8 @@ final class HealthTracker {
   }
 
   /**
-   * Groups of one or two voters have no minority, and do not keep their nodes from being marked.
+   * Returns whether the degraded nodes are a minority of every group's voters. A group of one or
+   * two voters has no minority, but may still have one degraded voter.
    */
   private static boolean isMinorityOfEachGroup(Set<Integer> degraded, ClusterState state) {
     for (int group : state.groups().keySet()) {

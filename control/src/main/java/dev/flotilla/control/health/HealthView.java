@@ -12,9 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The health of all nodes at one moment.
+ * The health of all nodes at one point in time.
  *
- * @param nodes by id
+ * @param nodes each node's health, by node id
  */
 public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
 
@@ -22,17 +22,23 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
   }
 
-  /** A node that is not known is suspect. */
+  /** Returns the node's health. An unknown node is reported as suspect. */
   public NodeHealth of(int node) {
     return nodes.getOrDefault(node, NodeHealth.SUSPECT);
   }
 
-  /** For those who are not the driver: from one poll, and what the driver has recorded. */
+  /**
+   * Computes a view from a single poll and the health records in the cluster state. This method
+   * serves processes that do not run the failure detector themselves.
+   */
   public static HealthView observed(ClusterState state, NodeReports reports) {
     return observed(state.addresses().keySet(), state.health(), reports);
   }
 
-  /** The same for these nodes, while {@code meta} cannot be read. */
+  /**
+   * Computes a view of the given nodes from a single poll alone, for use while the cluster state
+   * cannot be read.
+   */
   public static HealthView observed(Collection<Integer> nodes, NodeReports reports) {
     return observed(nodes, Map.of(), reports);
   }

@@ -3,13 +3,16 @@ package dev.flotilla.control.health;
 import dev.flotilla.proto.health.v1.LinkHeartbeat;
 import java.util.concurrent.CompletableFuture;
 
-/** Carries heartbeats to nodes, each node's on a connection that nothing else uses. */
+/**
+ * The transport for health-monitoring heartbeats, which uses a dedicated connection to each node.
+ */
 public interface HeartbeatCalls {
   /**
-   * Connects if necessary. At most one heartbeat is on its way to an address.
+   * Sends a heartbeat, connecting first if necessary. At most one heartbeat per address may be in
+   * flight.
    *
-   * @return completes on any thread when the node answers, with whether TCP has had to send
-   *     something again. Fails or never completes when it does not answer
+   * @return a future that completes, on any thread, with whether TCP had to retransmit. If the node
+   *     does not respond, the future fails or never completes
    */
   CompletableFuture<Boolean> send(String address, LinkHeartbeat heartbeat);
 

@@ -8,10 +8,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heartbeats to one node. Only one is on its way at a time, so that no later packet makes up
- * for a lost one: TCP then waits 200 ms or more before it sends it again.
+ * Sends heartbeats to one node, and measures their latency and loss. Only one heartbeat is in
+ * flight at a time, so that no later packet triggers a fast retransmit. A lost packet therefore
+ * shows up as a TCP retransmission timeout of 200 ms or more.
  */
 final class HeartbeatLink {
+  // Indexes into the totals array.
   private static final int ANSWERED = 0;
   private static final int LATE = 1;
   private static final int LOST = 2;
@@ -32,11 +34,11 @@ final class HeartbeatLink {
   private long fastestNanos = Long.MAX_VALUE;
   private boolean connected;
 
-  // Of the heartbeats since the last one that was in time.
+  // The shortest round trip and the start time of the current streak of late heartbeats.
   private long fastestLateNanos = Long.MAX_VALUE;
   private long lateSinceNanos;
 
-  // These two leave out the time in which the sender did not run.
+  // These two durations exclude the time during which the sending process was paused.
   private long silentNanos;
   private long pendingNanos;
 
@@ -55,9 +57,9 @@ final class HeartbeatLink {
   }
 
   /**
-   * Counts the answer, if it has come.
+   * Records the pending heartbeat's response if it has arrived, or disconnects after a timeout.
    *
-   * @param ranNanos since the last call
+   * @param ranNanos how long the process has run since the last call, excluding pauses
    */
   void collect(long ranNanos) {
     silentNanos += ranNanos;
@@ -74,7 +76,10 @@ final class HeartbeatLink {
     }
   }
 
-  /** A failed connection is tried again after an interval, a stuck one after half a window. */
+  /**
+   * Returns how long to wait before reconnecting: one interval if the heartbeat failed, or half a
+   * window if it is still pending.
+   */
   private long patienceNanos(CompletableFuture<Answer> answer) {
     return answer.isDone() ? settings.intervalNanos() : settings.window().toNanos() / 2;
   }
@@ -83,7 +88,7 @@ final class HeartbeatLink {
     silentNanos = 0;
     long roundTrip = answer.atNanos() - sentNanos;
     fastestNanos = Math.min(fastestNanos, roundTrip);
-    // The first one has waited for the connection.
+    // The first round trip includes connection setup, so it is not counted.
     if (connected) {
       trip.add(answer.atNanos(), roundTrip);
       boolean isLate = roundTrip - fastestNanos > settings.intervalNanos() / 5;
@@ -96,8 +101,9 @@ final class HeartbeatLink {
   }
 
   /**
-   * A route between sites may grow for good, which must be learned before it degrades a node.
-   * Within a data centre, a lasting delay is a fault.
+   * Raises the baseline round trip of a long-distance link whose heartbeats have been late for a
+   * whole window. A route between data centres may become permanently slower, and the baseline must
+   * adapt before a node is marked as degraded. Within a data centre, a lasting delay is a fault.
    */
   private void followRoute(long nowNanos, long roundTrip, boolean isLate) {
     if (fastestLateNanos == Long.MAX_VALUE) {

@@ -9,7 +9,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** The links from one process to some nodes. Not thread-safe. */
+/**
+ * Sends health-monitoring heartbeats from this process to a set of nodes, over one {@link
+ * HeartbeatLink} per node. Not thread-safe.
+ */
 final class HeartbeatSender {
   private final HeartbeatCalls calls;
   private final Ticker ticker;
@@ -23,10 +26,10 @@ final class HeartbeatSender {
   }
 
   /**
-   * Counts the answers that have come.
+   * Updates the set of links, and records the responses that have arrived.
    *
-   * @param targets addresses by node, from now on
-   * @param ranNanos for how long the process has run since the last call
+   * @param targets the addresses to send future heartbeats to, by node id
+   * @param ranNanos how long the process has run since the last call, excluding pauses
    */
   void collect(Map<Integer, String> targets, long ranNanos) {
     for (var each = links.entrySet().iterator(); each.hasNext(); ) {
@@ -42,7 +45,7 @@ final class HeartbeatSender {
             node, _ -> new HeartbeatLink(node, address, calls, ticker, settings)));
   }
 
-  /** Sends on each link that has no heartbeat on its way. */
+  /** Sends a heartbeat on each link that has none in flight. */
   void send(Function<LinkReport, LinkHeartbeat> heartbeat) {
     links.values().forEach(link -> link.send(heartbeat.apply(link.report())));
   }

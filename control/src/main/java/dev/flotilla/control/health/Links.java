@@ -13,19 +13,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 
-/** What the reports of one moment say about each node's links, as measured at either end. */
+/**
+ * The heartbeat statistics of each node's network links, combined from the reports of both ends in
+ * one poll.
+ */
 final class Links {
-  /** A share of fewer heartbeats is chance. */
+  /** The minimum number of heartbeats for a link's statistics to be significant. */
   private static final int MIN_HEARTBEATS = 10;
 
   private final NodeReports reports;
 
-  /** By node and by its peer; both directions are added up. */
+  /** The statistics by node id and then by peer id, summed over both directions. */
   private final Map<Integer, Map<Integer, LinkReport>> peers = new TreeMap<>();
 
   private final Set<Integer> heard = new TreeSet<>();
 
-  /** By node: how many reports of balancers say that they do not reach it. */
+  /** The number of balancer reports that list a node as unreachable, by node id. */
   private final Map<Integer, Integer> complaints = new TreeMap<>();
 
   private int balancerReports;
@@ -65,12 +68,14 @@ final class Links {
                     .build());
   }
 
-  /** Whether the node answers another node's heartbeats. */
+  /** Returns whether the node responds to another node's heartbeats. */
   boolean isHeard(int node) {
     return heard.contains(node);
   }
 
-  /** Whether the node runs, and balancers that reach other nodes all fail to reach it. */
+  /**
+   * Returns whether the node is running, but unreachable for all balancers that reach other nodes.
+   */
   boolean lacksBalancers(int node) {
     boolean confirmed =
         reports.of(node).map(own -> own.getHealth().getHearsNoBalancer()).orElse(isHeard(node));
@@ -78,9 +83,12 @@ final class Links {
   }
 
   /**
-   * The share of troubled heartbeats that most of a node's links have, to nodes or to balancers.
+   * Returns the median fraction of affected heartbeats over the node's links to other nodes or over
+   * its links to balancers, whichever is higher.
    *
-   * @return empty with fewer than two links: either end of one link may be at fault
+   * @param troubled returns a link's number of affected heartbeats, such as late or lost ones
+   * @return the fraction, or empty with fewer than two links, because either end of a single link
+   *     may be at fault
    */
   Optional<Double> share(int node, ToIntFunction<LinkReport> troubled) {
     HealthReport own =

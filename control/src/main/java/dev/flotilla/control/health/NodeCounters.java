@@ -1,13 +1,20 @@
 package dev.flotilla.control.health;
 
-/** What a node has counted since it started. All methods are cheap and thread-safe. */
+/**
+ * The cumulative counters, since startup, from which a node computes its health report. All methods
+ * are cheap and thread-safe.
+ */
 public interface NodeCounters {
   long gcNanos();
 
+  /** Returns the time that the node's Raft event loop has spent working. */
   long loopBusyNanos();
 
   long requests();
 
-  /** Fsyncs that took from {@code 2^power} to below {@code 2^(power+1)} nanoseconds. */
+  /**
+   * Returns the number of fsyncs that took at least {@code 2^power} and less than {@code
+   * 2^(power+1)} nanoseconds.
+   */
   long fsyncs(int power);
 }

@@ -4,10 +4,11 @@ import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
 
 /**
- * The health of one node.
+ * The health of one node, which combines the failure detector's result with a performance score.
  *
- * @param score of this moment
- * @param mark what {@code meta} records; all fields are 0 or empty for a healthy node
+ * @param score the node's current score
+ * @param mark the node's health record in the metadata group; all fields are 0 or empty for a
+ *     healthy node
  */
 public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
   public static final NodeHealth HEALTHY =
@@ -17,32 +18,35 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
   public static final NodeHealth DEAD =
       new NodeHealth(Liveness.LIVENESS_DEAD, Score.SILENT, HealthMark.getDefaultInstance());
 
-  /** Neither suspect nor dead. */
+  /** Returns whether the node is neither suspect nor dead. */
   public boolean isAlive() {
     return liveness == Liveness.LIVENESS_ALIVE;
   }
 
-  /** Whether its voters should be replaced. */
+  /**
+   * Returns whether the node has been unreachable for so long that its voting replicas should be
+   * replaced.
+   */
   public boolean isDead() {
     return liveness == Liveness.LIVENESS_DEAD;
   }
 
-  /** Whether it should lead no group. */
+  /** Returns whether the node is marked as performing so poorly that it should lead no group. */
   public boolean isDegraded() {
     return mark.getDegradedSinceMillis() != 0;
   }
 
-  /** Whether it is well again, but not for long enough. */
+  /** Returns whether the node is degraded and scores well again, but not yet for long enough. */
   public boolean isRecovering() {
     return isDegraded() && score.isGood();
   }
 
-  /** Whether it may be given a leadership or a replica. */
+  /** Returns whether the node may be assigned a leadership or a replica. */
   public boolean isHealthy() {
     return isAlive() && !isDegraded() && !score.isBad();
   }
 
-  /** {@code healthy}, {@code slow}, {@code degraded}, {@code suspect} or {@code dead}. */
+  /** Returns {@code healthy}, {@code slow}, {@code degraded}, {@code suspect} or {@code dead}. */
   public String state() {
     if (!isAlive()) {
       return isDead() ? "dead" : "suspect";
@@ -50,7 +54,10 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
     return isDegraded() ? "degraded" : score.isBad() ? "slow" : "healthy";
   }
 
-  /** Why it has that state or score, in words; empty when nothing is wrong. */
+  /**
+   * Returns a human-readable explanation of the state or score, or an empty string if nothing is
+   * wrong.
+   */
   public String reason() {
     return isRecovering() ? "it is recovering; earlier " + mark.getReason() : score.reason();
   }

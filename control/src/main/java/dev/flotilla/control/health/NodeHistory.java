@@ -5,7 +5,10 @@ import dev.flotilla.proto.health.v1.Symptom;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** For how long one driver has seen a node silent, sick or well. */
+/**
+ * Tracks how long the health monitor has seen one node as unreachable, unhealthy or healthy. These
+ * durations decide when the node is declared dead, degraded or recovered.
+ */
 final class NodeHistory {
   private final PhiAccrual detector;
   private @Nullable NodeStatus last;
@@ -33,7 +36,10 @@ final class NodeHistory {
     }
   }
 
-  /** Empty when the node is suspect, or has not answered this driver yet. */
+  /**
+   * Returns the node's latest status, or empty if the node is suspect or has not responded to this
+   * monitor yet.
+   */
   Optional<NodeStatus> report() {
     return Optional.ofNullable(last);
   }
@@ -43,7 +49,9 @@ final class NodeHistory {
   }
 
   /**
-   * @param heard whether other nodes hear it
+   * Adds the elapsed time to the durations that match the node's current condition.
+   *
+   * @param heard whether other nodes can reach the node
    */
   void advance(long nanos, Score score, boolean heard, HealthSettings settings) {
     heardNanos = heard ? heardNanos + nanos : 0;
@@ -53,7 +61,8 @@ final class NodeHistory {
       unheardNanos += nanos;
     }
     boolean answers = last != null;
-    // Good moments count against bad ones. Otherwise one good report would excuse a sick node.
+    // Healthy time is subtracted instead of resetting the total, so that one good report does not
+    // clear an unhealthy node.
     long change = answers && score.isBad() ? nanos : -nanos;
     badNanos = Math.clamp(badNanos + change, 0, settings.degradedAfter().toNanos());
     goodNanos = answers && score.isGood() ? goodNanos + nanos : 0;
@@ -63,14 +72,21 @@ final class NodeHistory {
     noBalancerNanos = noBalancer ? noBalancerNanos + nanos : 0;
   }
 
-  /** Balancers also lose a node that pauses, and need a moment to find it again. */
+  /**
+   * Returns whether the node has had no recent pause or outage. Balancers also lose contact with a
+   * node that pauses, and need some time to reconnect.
+   */
   private boolean runsSteadily() {
     return last != null
         && reconnectingNanos == 0
         && last.getHealth().getPausedShare() < Scores.PAUSED_FLOOR;
   }
 
-  /** A leader that is new, or was paused, takes all its followers as heard for a moment (H28). */
+  /**
+   * Returns whether other nodes have reported contact for long enough to be trusted. A leader that
+   * is new or was paused briefly treats all its followers as recently contacted (H28 in
+   * docs/internals/hazards.md).
+   */
   boolean isHeardForSure(HealthSettings settings) {
     return heardNanos > 3 * settings.silenceNanos();
   }
@@ -79,13 +95,16 @@ final class NodeHistory {
     return unheardNanos > 0 && unheardNanos >= settings.deadAfter().toNanos();
   }
 
-  /** Without balancers a leader serves nobody, so that needs only a second report. */
+  /**
+   * Returns whether the node has scored badly for long enough to be degraded. Two reports suffice
+   * if no balancer reaches the node, because its leaders then serve no clients.
+   */
   boolean isSick(HealthSettings settings) {
     return (badNanos > 0 && badNanos >= settings.degradedAfter().toNanos())
         || noBalancerNanos > settings.intervalNanos() * 3 / 2;
   }
 
-  /** Whether its good moments have not yet made up for its bad ones. */
+  /** Returns whether the node's healthy time has not yet offset its unhealthy time. */
   boolean isLatelyBad() {
     return badNanos > 0;
   }

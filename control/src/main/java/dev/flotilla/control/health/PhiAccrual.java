@@ -1,8 +1,9 @@
 package dev.flotilla.control.health;
 
 /**
- * Hayashibara's failure detector for one node. Phi is the negative decimal logarithm of the chance
- * that a live node stays silent for so long, if its intervals are normally distributed.
+ * The phi accrual failure detector (Hayashibara et al.) for one node. Phi is the negative base-10
+ * logarithm of the probability that a live node would go this long without responding, assuming
+ * normally distributed intervals.
  */
 final class PhiAccrual {
   static final double SUSPECT_PHI = 8;
@@ -12,7 +13,10 @@ final class PhiAccrual {
   private long recorded;
   private long lastNanos;
 
-  /** Until there are samples, the node is taken to have answered now and to be punctual. */
+  /**
+   * Creates a detector that assumes the node has just responded, at exactly the configured
+   * interval.
+   */
   PhiAccrual(long nowNanos, HealthSettings settings) {
     lastNanos = nowNanos;
     intervals[0] = settings.intervalNanos();
@@ -20,7 +24,7 @@ final class PhiAccrual {
   }
 
   void heard(long nowNanos, HealthSettings settings) {
-    // An outage is no sample: it would hide the next one.
+    // An outage is not recorded as a sample, because it would mask the next outage.
     if (!isSuspect(nowNanos, settings)) {
       intervals[(int) (recorded++ % SAMPLES)] = nowNanos - lastNanos;
     }
@@ -43,7 +47,7 @@ final class PhiAccrual {
     double variance = Math.max(0, squares / count - mean * mean);
     double deviation = Math.max(Math.sqrt(variance), (double) settings.minDeviation().toNanos());
     double z = (nowNanos - lastNanos - settings.allowedPause().toNanos() - mean) / deviation;
-    // Page's logistic approximation of the normal distribution.
+    // The logistic approximation of the normal distribution function (E. Page, 1977).
     return StrictMath.log10(1 + StrictMath.exp(z * (1.5976 + 0.070566 * z * z)));
   }
 }

@@ -4,9 +4,9 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 
-/** By how much some counters have grown within the last window. */
+/** Tracks how much each of several cumulative counters has increased over a sliding time window. */
 final class RecentCounts {
-  /** The window moves in this many steps. */
+  /** The number of samples per window. */
   static final int STEPS = 20;
 
   private record Sample(long nanos, long[] totals) {}
@@ -30,7 +30,7 @@ final class RecentCounts {
     }
   }
 
-  /** From the oldest sample to the newest. */
+  /** Returns each counter's increase from the oldest sample to the newest. */
   long[] growth() {
     long[] first = samples.getFirst().totals();
     long[] last = samples.getLast().totals();
@@ -39,7 +39,10 @@ final class RecentCounts {
     return growth;
   }
 
-  /** The time that the growth took, but at least half a window: a start is not typical. */
+  /**
+   * Returns the time that the samples span, but at least half a window, so that atypical activity
+   * at startup does not inflate rates.
+   */
   long nanos() {
     return Math.max(windowNanos / 2, samples.getLast().nanos() - samples.getFirst().nanos());
   }

@@ -3,21 +3,27 @@ package dev.flotilla.control.health;
 import dev.flotilla.proto.health.v1.Symptom;
 
 /**
- * How well a node works.
+ * A node's health score relative to the other nodes, with the symptom that lowers it.
  *
- * @param value from 0 to 100
- * @param reason as in {@code it loses 5 % of its packets}; empty at 100
+ * @param value the score, from 0 (worst) to 100
+ * @param reason an explanation such as {@code it loses 5 % of its packets}, or empty if the score
+ *     is 100
  */
 public record Score(int value, Symptom symptom, String reason) {
   public static final Score PERFECT = new Score(100, Symptom.SYMPTOM_NONE, "");
   public static final Score SILENT = new Score(0, Symptom.SYMPTOM_SILENT, "it does not answer");
 
-  /** If this lasts, the node becomes degraded. */
+  /**
+   * Returns whether the score is low enough that the node is marked as degraded if the score
+   * persists.
+   */
   public boolean isBad() {
     return value < 50;
   }
 
-  /** If this lasts, a degraded node has recovered. */
+  /**
+   * Returns whether the score is high enough that a degraded node recovers if the score persists.
+   */
   public boolean isGood() {
     return value > 80;
   }

@@ -19,15 +19,18 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The scores of all nodes, from the reports of one moment.
+ * Computes the health scores of all nodes by outlier detection on the reports of one poll.
  *
- * <p>Each measure has a limit: a multiple of the other nodes' median, and at least a floor. So a
- * node is not blamed for what all nodes suffer, nor for being the slowest among fast ones. A
- * measure scores 100 up to half its limit, 50 at the limit, and 0 at one and a half times the
- * limit. The worst measure is the node's score.
+ * <p>Each metric has a limit, which is the larger of a fixed floor and a multiple of the other
+ * nodes' median. A node is therefore not penalized for a problem that all nodes share, nor for
+ * being the slowest of several fast nodes. A metric scores 100 up to half its limit, 50 at the
+ * limit, and 0 at one and a half times the limit. A node's score is that of its worst metric.
  */
 public final class Scores {
-  /** With this share of late timers, a node's other durations say nothing about their causes. */
+  /**
+   * The fraction of late timers at which a process counts as pausing. The pauses then distort the
+   * node's other latency metrics.
+   */
   public static final double PAUSED_FLOOR = 0.3;
 
   private static final double TIMES_THE_MEDIAN = 3;
@@ -38,7 +41,7 @@ public final class Scores {
   private final NodeReports reports;
   private final Links links;
 
-  /** In the order of {@link Symptom}. */
+  /** The metrics, in the order of {@link Symptom}. */
   private final List<Measure> measures = new ArrayList<>();
 
   public Scores(NodeReports reports) {
@@ -61,7 +64,8 @@ public final class Scores {
         share -> "its network loses packets: " + percent(share) + " of its heartbeats are resent");
     measure(
         Symptom.SYMPTOM_SLOW_FSYNC,
-        // An fsync that meets a pause lasts as long, and chance decides on which nodes enough do.
+        // An fsync that overlaps a process pause lasts as long as the pause. If most nodes pause,
+        // it is random whose percentile is affected, so the floor is raised.
         mostArePaused() ? 1_000_000 : 100_000,
         reported(HealthReport::getFsyncP99Micros).andThen(p99 -> p99.filter(micros -> micros > 0)),
         micros -> "its disk is slow: one fsync in a hundred takes " + (long) micros / 1000 + " ms");
@@ -75,7 +79,8 @@ public final class Scores {
         2_000,
         Scores::applyLag,
         entries -> "it has " + (long) entries + " committed entries left to apply");
-    // The floor keeps this score at 50 or more: load follows the leader, wherever that goes.
+    // The floor keeps this score at 50 or more, because moving leaders off a busy node would only
+    // move the load with them.
     measure(
         Symptom.SYMPTOM_BUSY_LOOP,
         1,
@@ -92,12 +97,13 @@ public final class Scores {
     }
     List<Score> scores = measures.stream().map(measure -> measure.score(node)).toList();
     Score worst = scores.stream().min(Comparator.comparingInt(Score::value)).orElseThrow();
-    // A paused process also has slow fsyncs and late heartbeats, so the first cause is named.
+    // A paused process also has slow fsyncs and late heartbeats, so the first bad metric is
+    // reported as the root cause.
     Score cause = scores.stream().filter(Score::isBad).findFirst().orElse(worst);
     return new Score(worst.value(), cause.symptom(), cause.reason());
   }
 
-  /** Whether the node answers another node's heartbeats. */
+  /** Returns whether the node responds to another node's heartbeats. */
   boolean isHeard(int node) {
     return links.isHeard(node);
   }

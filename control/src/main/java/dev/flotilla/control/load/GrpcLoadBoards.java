@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/** Reaches boards over gRPC. Thread-safe. */
+/**
+ * A gRPC client of the nodes' load aggregators, which sum the load statistics of all balancers. The
+ * service's name on the wire is {@code LoadBoards}. Thread-safe.
+ */
 public final class GrpcLoadBoards implements LoadBoardCalls, AutoCloseable {
   private static final long TIMEOUT_MILLIS = 2_000;
 
@@ -54,7 +57,7 @@ public final class GrpcLoadBoards implements LoadBoardCalls, AutoCloseable {
 
             @Override
             public void onCompleted() {
-              // gRPC reports a call that ends without its message as an error.
+              // Nothing to do: if a unary call ends without a response, gRPC calls onError.
             }
           });
     } catch (StatusException e) {

@@ -16,26 +16,37 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the balancers have posted to one node. It does nothing by itself. Thread-safe. */
+/**
+ * Aggregates the load statistics, slow log entries and limit violations that the balancers post to
+ * one node. The aggregator is passive and runs no background work. Thread-safe.
+ */
 public final class LoadBoard {
   static final int MAX_BALANCERS = 256;
 
-  /** After so long without a post, a balancer's figures no longer count. */
+  /**
+   * The time without a post after which a balancer is reported as missing and its statistics are
+   * ignored.
+   */
   public static final long MISSING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /** Hot slots are part of each status, which many ask for. */
+  /**
+   * How long the computed hot slots are cached. They are part of the node status, which is
+   * requested often.
+   */
   private static final long HOT_SLOTS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * @param post without its slow entries
+   * A balancer's latest post.
+   *
+   * @param post the post, without its slow log entries
    */
   private record Posted(LoadPost post, long atNanos, long newestSlowId) {}
 
   private final LongSupplier nanoTime;
 
-  /** By balancer, the one that has been silent for longest first. */
+  /** The latest post of each balancer, oldest first. */
   private final SequencedMap<String, Posted> posts = new LinkedHashMap<>();
 
   private final SlowEntries slow = new SlowEntries();
@@ -54,7 +65,8 @@ public final class LoadBoard {
     boolean goesOn = before != null && before.post.getIncarnation() == post.getIncarnation();
     long newestSlowId = before != null && goesOn ? before.newestSlowId : 0;
     boolean isCurrent = slow.follow(post.getSettings());
-    // The entries continue what this node had, unless it has been restarted since its last reply.
+    // The entries follow the stored ones without a gap, unless this node has restarted since its
+    // last reply.
     boolean continues = post.getSlowAfter() <= newestSlowId;
     for (SlowEntry entry : post.getSlowList()) {
       if (isCurrent) {
@@ -90,7 +102,10 @@ public final class LoadBoard {
         .build();
   }
 
-  /** Of all balancers together. */
+  /**
+   * Returns the slots that receive a large share of their group's requests, summed over all
+   * balancers.
+   */
   public synchronized List<HotSlotReport> hotSlots() {
     long now = nanoTime.getAsLong();
     if (hotSlots == null || now - hotSlotsNanos >= HOT_SLOTS_NANOS) {

@@ -7,12 +7,15 @@ import dev.flotilla.proto.load.v1.LoadQuery;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/** Reaches the boards of nodes. Each future completes within two seconds, on any thread. */
+/**
+ * The RPCs to the nodes' load aggregators, which sum the load statistics that the balancers post.
+ * Each future completes within two seconds, on any thread.
+ */
 public interface LoadBoardCalls {
   CompletableFuture<LoadPostReply> post(String address, LoadPost post);
 
   CompletableFuture<LoadOfBalancers> read(String address, LoadQuery query);
 
-  /** Closes the connections to all other addresses. */
+  /** Closes the connections to all addresses except the given ones. */
   void retainOnly(Collection<String> addresses);
 }

@@ -3,10 +3,11 @@ package dev.flotilla.control.load;
 import java.util.List;
 
 /**
- * Whose operations a report covers.
+ * The balancers whose operations a load report covers.
  *
- * @param balancers their names; the first is the one that was asked
- * @param missing balancers that have gone silent without stopping, in the last ten minutes
- * @param warning what the report lacks, in one sentence; empty = nothing is known to be lacking
+ * @param balancers the balancers' names, starting with the one that served the request
+ * @param missing the balancers that stopped reporting in the last ten minutes without a graceful
+ *     shutdown
+ * @param warning one sentence on what the report omits, or empty if nothing is known to be missing
  */
 public record LoadSources(List<String> balancers, List<String> missing, String warning) {}

@@ -17,12 +17,18 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
 
-/** Calls, bytes and time of keys, commands, users and so on. Not thread-safe. */
+/**
+ * A table of load statistics (calls, bytes and time), with one row for each key, command, user or
+ * other subject. Not thread-safe.
+ */
 public final class LoadTable {
-  /** A name with more bytes than these is kept with just one more, which shows that it was cut. */
+  /**
+   * The maximum length of a name. A longer name is truncated to this length plus one byte, and the
+   * extra byte indicates the truncation.
+   */
   public static final int MAX_NAME_BYTES = 512;
 
-  /** What rows are ranked by. */
+  /** The metric by which rows are ranked. */
   public enum Measure {
     CALLS,
     BYTES,
@@ -37,7 +43,11 @@ public final class LoadTable {
     }
   }
 
-  /** See {@link LoadKind}. It is comparable so that names with equal hashes slow no map. */
+  /**
+   * The key of a row. The row's {@link LoadKind} defines the meaning of the scope, such as a group
+   * id, and of the name. Subjects are comparable so that hash collisions cannot slow down a {@link
+   * HashMap}.
+   */
   public record Subject(int scope, ByteString name) implements Comparable<Subject> {
     private static final Comparator<Subject> ORDER =
         Comparator.comparingInt(Subject::scope)
@@ -61,7 +71,7 @@ public final class LoadTable {
     }
   }
 
-  /** The figures of one subject; see {@link LoadRow}. */
+  /** The counters of one subject, as defined by {@link LoadRow}. */
   public static final class Sums {
     public double calls;
     public double writes;
@@ -83,13 +93,16 @@ public final class LoadTable {
   private final EnumMap<LoadKind, Map<Subject, Sums>> kinds = new EnumMap<>(LoadKind.class);
   private double[] latencies = {};
 
-  /** A copy that holds on to no larger buffer. */
+  /**
+   * Returns a copy of the name, truncated if it is too long, that does not retain the original
+   * buffer.
+   */
   public static ByteString cut(ByteString name) {
     return UnsafeByteOperations.unsafeWrap(
         name.substring(0, Math.min(name.size(), MAX_NAME_BYTES + 1)).toByteArray());
   }
 
-  /** Adds the row if it is new. */
+  /** Returns the subject's counters, creating the row if it is absent. */
   public Sums row(LoadKind kind, Subject subject) {
     return rows(kind).computeIfAbsent(subject, _ -> new Sums());
   }
@@ -98,7 +111,7 @@ public final class LoadTable {
     return kinds.computeIfAbsent(kind, _ -> new HashMap<>());
   }
 
-  /** Of all operations. */
+  /** Returns the totals over all operations. */
   public Sums total() {
     Sums total = new Sums();
     rows(LoadKind.LOAD_KIND_PROTOCOL).values().forEach(sums -> total.add(sums, 1));
@@ -122,7 +135,7 @@ public final class LoadTable {
     }
   }
 
-  /** Rows of kinds that a later release has added are left out. */
+  /** Adds a summary to this table, skipping rows of unknown kinds from later releases. */
   public void add(LoadSummary summary) {
     for (LoadRow row : summary.getRowsList()) {
       if (row.getKind() != LoadKind.UNRECOGNIZED) {
@@ -140,7 +153,9 @@ public final class LoadTable {
     }
   }
 
-  /** The rows that have the most of a measure, in descending order. None has nothing of it. */
+  /**
+   * Returns the top rows by the measure, in descending order. Rows whose value is zero are omitted.
+   */
   public List<Map.Entry<Subject, Sums>> busiest(LoadKind kind, Measure measure, int limit) {
     Comparator<Map.Entry<Subject, Sums>> ascending =
         Comparator.comparingDouble(row -> measure.of(row.getValue()));
@@ -157,7 +172,10 @@ public final class LoadTable {
     return best.stream().sorted(ascending.reversed().thenComparing(Map.Entry::getKey)).toList();
   }
 
-  /** Drops the rows that are not among so many busiest by any measure, and cuts long names. */
+  /**
+   * Retains only the rows that are among the top {@code limit} by at least one measure, and
+   * truncates long names.
+   */
   public void keepBusiest(LoadKind kind, int limit) {
     Map<Subject, Sums> busiest = new HashMap<>();
     for (Measure measure : Measure.values()) {
@@ -168,7 +186,7 @@ public final class LoadTable {
         (subject, sums) -> row(kind, new Subject(subject.scope, cut(subject.name))).add(sums, 1));
   }
 
-  /** The latencies and the rows of these kinds. */
+  /** Serializes the latency histogram and the rows of the given kinds. */
   public LoadSummary toProto(LoadKind... wanted) {
     LoadSummary.Builder summary = LoadSummary.newBuilder();
     for (LoadKind kind : wanted) {
@@ -195,7 +213,7 @@ public final class LoadTable {
     return toProto(kinds.keySet().toArray(LoadKind[]::new));
   }
 
-  /** At most one for each group. The figures must be per second. */
+  /** Returns at most one hot slot per group. The table's counters must be rates per second. */
   public List<HotSlotReport> hotSlots() {
     Map<Integer, HotSlotReport> byGroup = new TreeMap<>();
     for (var slot : busiest(LoadKind.LOAD_KIND_SLOT, Measure.CALLS, Slots.COUNT)) {

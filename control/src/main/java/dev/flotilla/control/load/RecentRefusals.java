@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The Redis commands that have recently exceeded a limit. Only the newest refusal of each command
- * and limit is kept, so a client that keeps retrying hides no other problem. Thread-safe.
+ * The Redis commands that were recently refused for exceeding a limit. Only the newest refusal for
+ * each command and limit is kept, so a client that keeps retrying cannot displace other entries.
+ * Thread-safe.
  */
 public final class RecentRefusals {
   public static final int RETENTION_MINUTES = 10;
@@ -46,7 +47,7 @@ public final class RecentRefusals {
     }
   }
 
-  /** The refusals with their current ages, sorted by limit and command. */
+  /** Returns the refusals with their current ages, sorted by limit and command. */
   public synchronized List<LimitRefusal> list() {
     long now = nanoTime.getAsLong();
     return entries.values().stream()

@@ -3,12 +3,14 @@ package dev.flotilla.control.load;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key as one caller may see it. Without the right to read it, both forms of its name are null.
+ * A key in a load report, redacted for one caller. If the caller lacks permission to read the key,
+ * both forms of its name are null.
  *
- * @param key also null if the name is not UTF-8
- * @param cut whether this is only the beginning of a long name
- * @param group null if that is not known, as for a list of keys
- * @param slot null for a key without one, and if the name is not shown whole
+ * @param key the name as text, or null if it is redacted or not valid UTF-8
+ * @param cut whether the name is truncated
+ * @param group the group that stores the key, or null if unknown, as for an operation that lists
+ *     keys
+ * @param slot the key's slot, or null if the key has none or its name is not shown in full
  */
 public record ShownKey(
     @Nullable String key,

@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** The newest slow operations, of one balancer or of several. Not thread-safe. */
+/**
+ * A bounded log of the newest slow operations of one or more balancers, like Redis's SLOWLOG. The
+ * log's generation is a counter that increases whenever the log is reset. Not thread-safe.
+ */
 public final class SlowEntries {
-  /** The most that a setting may ask for. */
+  /** The maximum configurable length of the log. */
   public static final int MAX_ENTRIES = 1_024;
 
   private final NavigableSet<SlowEntry> entries =
@@ -19,7 +22,10 @@ public final class SlowEntries {
   private long generation;
   private int maxEntries = MAX_ENTRIES;
 
-  /** Returns false for settings from before the last time that the log was emptied. */
+  /**
+   * Applies the settings, and clears the log if they have a newer generation. Returns false, and
+   * does nothing, if they predate the last reset.
+   */
   public boolean follow(SlowSettings settings) {
     if (settings.getGeneration() < generation) {
       return false;
@@ -33,7 +39,7 @@ public final class SlowEntries {
     return true;
   }
 
-  /** An entry that is there already is not added again. */
+  /** Adds the entry unless it is already present. */
   public void add(SlowEntry entry) {
     entries.add(entry);
     trim();

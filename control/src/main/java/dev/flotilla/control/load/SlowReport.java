@@ -5,12 +5,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest slow operations of all balancers. The API serves it as it is.
+ * The combined slow log of all balancers. The HTTP API serializes this record directly.
  *
- * @param slowerThanMicros from which an operation is kept; negative = none is
- * @param kept how many entries there are, of which the list may show fewer
- * @param causes of all kept entries, the one with the most time first
- * @param entries the newest first
+ * @param slowerThanMicros the duration from which an operation is logged, or a negative number if
+ *     logging is off
+ * @param kept the number of entries in the log, which may exceed the number returned
+ * @param causes all logged entries grouped by cause, in descending order of total time
+ * @param entries the entries, newest first
  */
 public record SlowReport(
     long slowerThanMicros,
@@ -21,20 +22,22 @@ public record SlowReport(
     LoadSources sources) {
 
   /**
-   * The entries whose largest part is the same.
+   * A summary of the entries that spent most of their time in the same phase.
    *
-   * @param micros their whole time
+   * @param micros the total duration of those entries
    */
   public record Cause(String cause, int entries, long micros) {}
 
   /**
-   * @param atMillis when it ended
-   * @param keys the first few
-   * @param user null if the caller has not logged in
-   * @param partMicros where the time went; only parts that took some
-   * @param cause the largest part
-   * @param restarts how often it began again
-   * @param explanation names the largest part in a sentence
+   * One slow operation.
+   *
+   * @param atMillis when the operation ended
+   * @param keys the operation's first few keys
+   * @param user the user's name, or null if the caller was not authenticated
+   * @param partMicros the time spent in each phase, omitting phases that took none
+   * @param cause the longest phase
+   * @param restarts how many times the operation was restarted
+   * @param explanation a sentence that describes the longest phase
    */
   public record Entry(
       long id,

@@ -3,12 +3,12 @@ package dev.flotilla.control.load;
 import java.util.List;
 
 /**
- * What callers have asked of all balancers in the last ten seconds. The API serves it as it is.
- * Lists begin with the busiest.
+ * The busiest keys, commands, scripts and users across all balancers in the last ten seconds. Each
+ * list is sorted with the busiest first. The HTTP API serializes this record directly.
  *
- * @param findings what stands out, each in one sentence
- * @param directPerSecond requests of clients that go straight to the nodes; no other figure has
- *     them
+ * @param findings notable observations, one sentence each
+ * @param directPerSecond the request rate of clients that connect directly to the nodes, which no
+ *     other figure includes
  */
 public record TopReport(
     List<String> findings,
@@ -23,16 +23,16 @@ public record TopReport(
     List<Named> users,
     LoadSources sources) {
 
-  /** The most that a list can be asked to have. */
+  /** The maximum number of rows that a caller may request per list. */
   public static final int MAX_ROWS = 50;
 
   /**
-   * All but the mean are per second.
+   * The load of one row. All values except the mean latency are per second.
    *
-   * @param writes of the calls
-   * @param failed of the calls, those that the cluster could not serve
-   * @param rejected of the calls, those that were invalid, not allowed or beyond a limit
-   * @param millis the time of all calls together
+   * @param writes the calls that were writes
+   * @param failed the calls that the cluster could not serve
+   * @param rejected the calls that were invalid, not permitted or over a limit
+   * @param millis the summed duration of all calls
    */
   public record Rates(
       double calls,

@@ -1,7 +1,8 @@
 /**
- * The load of all balancers together. Each posts a summary to the {@link
- * dev.flotilla.control.load.LoadBoard} of every voter of {@code meta}, and reads the others' there.
- * That needs no leader, so it also works during the outages that it is to explain.
+ * Aggregation of load statistics across all balancers. Each balancer posts a summary to the {@link
+ * dev.flotilla.control.load.LoadBoard} on every voter of the metadata group, and reads the other
+ * balancers' totals from there. The exchange needs no Raft leader, so it keeps working during the
+ * outages that the statistics should help to diagnose.
  */
 @NullMarked
 package dev.flotilla.control.load;

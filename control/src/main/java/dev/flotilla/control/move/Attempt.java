@@ -12,11 +12,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes one move through its steps, from its beginning or from its phase in {@code meta}. */
+/**
+ * Runs one attempt at a move (a migration of slots from a source group to a target group): copies
+ * the data, records the decision to commit or abort, and cleans up. The attempt either starts a new
+ * move, or resumes one from the phase that another driver (the control loop on the metadata group's
+ * leader) has recorded.
+ */
 final class Attempt {
   private static final Logger LOG = LoggerFactory.getLogger(Attempt.class);
 
-  /** How long a driver that may still run is given to decide a move that it began. */
+  /**
+   * The grace period in which another driver, which may still be running, can decide a move that it
+   * started.
+   */
   private static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final MoveContext context;
@@ -28,7 +36,7 @@ final class Attempt {
   private boolean activated;
   private long pauseNanos;
 
-  /** Empty for a move that another driver began. */
+  /** The start time, or empty if another driver started the move. */
   private OptionalLong beganNanos = OptionalLong.empty();
 
   Attempt(MoveContext context, MoveListener listener, Move move, AttemptLimits limits) {
@@ -39,22 +47,30 @@ final class Attempt {
     this.limits = limits;
   }
 
-  /** The limits for the source's next attempt, once this one has ended. */
+  /**
+   * Returns the limits for the source group's next attempt. The result is final once this attempt
+   * has ended.
+   */
   AttemptLimits nextLimits() {
     return limits;
   }
 
-  /** A target is free for its next move while the source still trims. */
+  /**
+   * Returns whether this attempt prevents other moves into the group. A target is free once it
+   * serves the slots, even while the source is still deleting its copy.
+   */
   boolean occupies(int target) {
     return move.getTarget() == target && !activated;
   }
 
-  /** Completes when the move is decided and a group serves its slots again. */
+  /**
+   * Returns a future that completes when the move is decided and a group serves its slots again.
+   */
   CompletableFuture<?> served() {
     return served;
   }
 
-  /** Runs a new move. Its slots are the most that it may take. */
+  /** Runs a new move, which may migrate only a subset of the proposed slots. */
   CompletableFuture<?> begin() {
     beganNanos = OptionalLong.of(context.timers().nanoTime());
     return Preparation.of(context, move)
@@ -84,10 +100,10 @@ final class Attempt {
   }
 
   /**
-   * Ends a move that another driver began. Its export cannot be continued, so it is aborted unless
-   * it is decided.
+   * Finishes a move that another driver started. The copy phase cannot be resumed, so an undecided
+   * move is aborted.
    *
-   * @param abandoned whether it is older than this driver
+   * @param abandoned whether the move started before this driver did
    */
   CompletableFuture<?> resume(boolean abandoned) {
     if (move.getPhase() != MovePhase.MOVE_PHASE_COPYING) {

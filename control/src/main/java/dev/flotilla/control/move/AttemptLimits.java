@@ -3,9 +3,11 @@ package dev.flotilla.control.move;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The limits of a source's next attempt, which follow from how its last ones went.
+ * The limits for a group's next attempt to migrate slots away, adapted to the outcomes of its
+ * previous attempts.
  *
- * @param throttled whether the budget applies under load
+ * @param freezeNanos how long requests for the slots may be blocked during the handover
+ * @param throttled whether copying is throttled while the groups are serving clients
  */
 record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
   static final long MAX_FREEZE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -14,7 +16,11 @@ record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
     return new AttemptLimits(settings.maxSlots(), settings.freezeLimit().toNanos(), true);
   }
 
-  /** The freeze may last longer too, because fewer slots do not help on a slow machine. */
+  /**
+   * Returns the limits after an attempt that could not keep up with writes or timed out in the
+   * handover. Besides halving the slots, this extends the freeze, because fewer slots do not help
+   * on a slow machine.
+   */
   AttemptLimits afterTooBusy(int slots) {
     long longer = Math.max(freezeNanos, Math.min(2 * freezeNanos, MAX_FREEZE_NANOS));
     return new AttemptLimits(Math.max(1, slots / 2), longer, false);

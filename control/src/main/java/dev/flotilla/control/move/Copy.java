@@ -19,24 +19,44 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A move from its first page to its seal. Any trouble fails it. */
+/**
+ * The copy phase of a move (slot migration), which uses iterative pre-copy. Pages of records are
+ * exported from the source group and imported into the target group until the backlog of changes is
+ * small. The source then freezes the slots (blocks requests for them), and the last page carries
+ * the seal, a digest with which the target verifies its copy. Any error fails the whole phase.
+ */
 final class Copy {
-  /** Pages that the target may have before it while the next one is exported. */
+  /** The maximum number of imports that may be in flight while the next page is exported. */
   private static final int WINDOW = 2;
 
-  /** No export overlaps the import of a larger page, whose copies would fill a small heap. */
+  /**
+   * A page above this size is fully imported before the next export starts, because its in-memory
+   * copies could fill a small heap.
+   */
   private static final int LONE_PAGE_BYTES = 1 << 20;
 
-  /** The copy does not converge if so many pages in a row leave no smaller backlog. */
+  /**
+   * The number of consecutive pages without a smaller backlog after which the copy is considered
+   * not to converge.
+   */
   private static final int MAX_STALLS = 8;
 
-  /** Slots may grow by so many pages during their scan before that counts as growth. */
+  /**
+   * The number of pages by which the slots may exceed their estimated size before they count as
+   * growing.
+   */
   private static final int SLACK_PAGES = 16;
 
-  /** Freeze, the last export and its import, each to a leader and from there to a majority. */
+  /**
+   * The round trips during a freeze. The freeze command, the last export and its import each need
+   * one to a leader and one from the leader to a majority.
+   */
   private static final int SEAL_ROUND_TRIPS = 6;
 
-  /** One page travels in a round trip, so pages grow by their size for each such distance. */
+  /**
+   * The round-trip time for which a page grows by one configured page size. Only one page is
+   * transferred per round trip, so high-latency links need larger pages.
+   */
   private static final long NANOS_PER_PAGE = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final int MAX_GROWTH = 4;
@@ -48,7 +68,7 @@ final class Copy {
   private final CompletableFuture<?> served;
   private final CompletableFuture<Seal> sealed = new CompletableFuture<>();
 
-  /** Each completes after those before it. */
+  /** The pending imports, which complete in order. */
   private final Deque<CompletableFuture<MoveResult>> imports = new ArrayDeque<>();
 
   private long pages;
@@ -60,7 +80,10 @@ final class Copy {
   private OptionalLong frozenAtNanos = OptionalLong.empty();
 
   /**
-   * @param served completes when the move is decided and a group serves the slots again
+   * Creates the copy phase of a move.
+   *
+   * @param served completes when the move has been committed or aborted and a group serves the
+   *     slots again
    */
   Copy(MoveContext context, Move move, AttemptLimits limits, CompletableFuture<?> served) {
     this.context = context;
@@ -70,13 +93,13 @@ final class Copy {
     this.served = served;
   }
 
-  /** Completes when the target is ready. */
+  /** Starts copying. The future completes when the target has accepted the seal. */
   CompletableFuture<Seal> run() {
     failWith(Timers.until(() -> sealed.isDone() ? completedFuture(true) : copyPage()));
     return sealed;
   }
 
-  /** When Freeze was sent. */
+  /** Returns when the freeze command was sent, or empty if it has not been sent. */
   OptionalLong frozenAtNanos() {
     return frozenAtNanos;
   }
@@ -110,7 +133,10 @@ final class Copy {
     return bytes * (int) Math.min(1 + steps.distanceNanos() / NANOS_PER_PAGE, MAX_GROWTH);
   }
 
-  /** Catching up is never throttled, and neither is the scan of slots that grow quickly. */
+  /**
+   * Returns whether to throttle. Only the initial scan is throttled, and only if the slots are not
+   * growing quickly.
+   */
   private boolean isThrottled() {
     return limits.throttled() && !scanned && !hasGrown(2);
   }
@@ -148,7 +174,9 @@ final class Copy {
       hasTurn = true;
       CompletableFuture<@Nullable Void> turn = context.turns().take(served);
       if (!turn.isDone()) {
-        return turn; // the backlog grows meanwhile, so another page follows
+        // Only one move may freeze at a time. The backlog grows during the wait, so another page is
+        // copied afterwards.
+        return turn;
       }
     }
     long backlog = result.getBacklogBytes();
@@ -189,7 +217,7 @@ final class Copy {
         .thenApply(result -> steps.require(move.getSource(), result));
   }
 
-  /** Sends the page at once, and again if it has overtaken the one before it. */
+  /** Sends the page immediately, and resends it if it arrived before the previous page. */
   private CompletableFuture<MoveResult> importInOrder(Page page) {
     CompletableFuture<?> previous = imports.isEmpty() ? completedFuture(true) : imports.getLast();
     CompletableFuture<MoveResult> sent = send(page);
@@ -204,7 +232,10 @@ final class Copy {
     return imported;
   }
 
-  /** Repeats the last page until the target's time has reached it, or the freeze has timed out. */
+  /**
+   * Sends a page to the target. The last page is resent until the target's clock has reached the
+   * seal's timestamp, or the freeze has timed out.
+   */
   private CompletableFuture<MoveResult> send(Page page) {
     ImportPage.Builder step =
         ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);

@@ -20,17 +20,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out a decision. There is no way back, so every step is repeated until it succeeds or
- * another driver has ended the move.
+ * Completes a move (slot migration) whose commit or abort has been recorded, like the second phase
+ * of a two-phase commit. Both groups are notified, and the group that does not own the slots trims
+ * (deletes) its copy. The decision is irreversible, so every step is retried until it succeeds or
+ * another coordinator has finished the move.
  */
 final class DecidedMove {
   private static final Logger LOG = LoggerFactory.getLogger(DecidedMove.class);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** A step that fails for this long is recorded as the move's problem, at most once as long. */
+  /**
+   * How long a step must keep failing before the error is stored in the move's record. This is also
+   * the minimum interval between such updates.
+   */
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Another leader of the source may hold the sealed records, so the survey is repeated. */
+  /**
+   * The delay before the digests are compared again after a mismatch. A later leader of the source
+   * group may hold the matching records.
+   */
   private static final long RESURVEY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final MoveContext context;
@@ -48,7 +56,8 @@ final class DecidedMove {
   }
 
   /**
-   * Completes when only the move's record is left.
+   * Runs the remaining steps. The future completes when only the move's metadata record is left to
+   * clean up.
    *
    * @param served called when a group serves the slots again
    */
@@ -67,7 +76,7 @@ final class DecidedMove {
             tell(source, step().setRelease(Release.newBuilder().setEpoch(move.getEpoch()))))
         .thenCompose(_ -> move.getDigestLost() ? completedFuture(null) : insist(this::verify))
         .thenCompose(_ -> {
-          // Two at a time keep the source busy while an answer travels.
+          // Two concurrent trim loops keep the source busy while a response is in transit.
           CompletableFuture<@Nullable Void> first = trim(source);
           return move.getKeys() > context.settings().trimRecords()
               ? CompletableFuture.allOf(first, trim(source))
@@ -95,14 +104,18 @@ final class DecidedMove {
     return result.getStatus() == MoveStatus.MOVE_STATUS_PAST;
   }
 
-  /** One step of comparing what the source is about to delete with what the target has sealed. */
+  /**
+   * Runs one step of checking that the data which the source is about to delete has the digest that
+   * the target accepted. Completes with true once the digests match.
+   */
   private CompletableFuture<Boolean> verify() {
     int source = move.getSource();
     return steps
         .survey(source, move.getId(), move.getSlotsList(), cursor)
         .thenCompose(result -> {
           if (isPast(result)) {
-            return completedFuture(true); // an earlier driver has compared them
+            // An earlier coordinator has already compared the digests.
+            return completedFuture(true);
           }
           digest += steps.require(source, result).getDigest();
           cursor = result.getNext();
@@ -130,7 +143,7 @@ final class DecidedMove {
                     : context.throttle().rest(move).thenApply(_ -> false)));
   }
 
-  /** Repeats the step until it answers true. */
+  /** Repeats the step, with backoff after failures, until it yields true or the move has ended. */
   private CompletableFuture<@Nullable Void> insist(Supplier<CompletableFuture<Boolean>> step) {
     Timers timers = context.timers();
     var retries =

@@ -7,11 +7,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one move freeze at a time, with a gap after each, so that lists and new watches find a
- * moment in which no group is frozen. Safety does not depend on it.
+ * A FIFO permit that lets only one move (slot migration) at a time freeze its slots, which blocks
+ * their requests for the handover. A gap follows each freeze, so that key listings and new watches
+ * find a moment in which no group is frozen. Correctness does not depend on this class.
  */
 final class FreezeTurns {
-  /** A move that is stuck must not hold up the others. */
+  /**
+   * The time after which the permit passes to the next waiter anyway, so that a stuck move does not
+   * block the others.
+   */
   private static final long MAX_TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long MAX_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -20,7 +24,7 @@ final class FreezeTurns {
 
   private final Timers timers;
 
-  /** One for each running move at most. */
+  /** The waiters, at most one per running move. */
   private final Deque<Waiter> waiting = new ArrayDeque<>();
 
   private boolean taken;
@@ -30,7 +34,9 @@ final class FreezeTurns {
   }
 
   /**
-   * @param ended completes when the caller needs its turn no more
+   * Returns a future that completes when the caller holds the permit.
+   *
+   * @param ended completes when the caller releases the permit
    */
   CompletableFuture<@Nullable Void> take(CompletableFuture<?> ended) {
     Waiter waiter = new Waiter(new CompletableFuture<>(), ended);

@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
 /**
- * Sends the steps of a move to a group, and charges them. Futures fail with a {@link MoveFailure}.
+ * Sends the commands and queries of a move (slot migration) to a group, and charges their duration
+ * to the {@link Throttle}. Futures fail with a {@link MoveFailure}.
  */
 final class GroupSteps {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -58,6 +59,10 @@ final class GroupSteps {
         });
   }
 
+  /**
+   * Reads the sizes and the digest of the slots, starting at a cursor. With no slots, the query
+   * serves as a ping.
+   */
   CompletableFuture<MoveResult> survey(
       int group, long moveId, List<Integer> slots, ByteString from) {
     Survey.Builder survey = Survey.newBuilder().addAllSlots(slots).setFrom(from);
@@ -72,7 +77,7 @@ final class GroupSteps {
       }
       try {
         CodedInputStream in = bytes.newCodedInput();
-        in.enableAliasing(true); // spares a copy of the page
+        in.enableAliasing(true); // avoids copying the exported records
         return MoveResult.parseFrom(in);
       } catch (IOException e) {
         throw new MoveFailure("the answer of " + name(group) + " cannot be read");
@@ -81,7 +86,9 @@ final class GroupSteps {
   }
 
   /**
-   * @throws MoveFailure unless the step succeeded
+   * Returns the result if the step succeeded.
+   *
+   * @throws MoveFailure if the group rejected the step
    */
   MoveResult require(int group, MoveResult result) {
     if (result.getStatus() == MoveStatus.MOVE_STATUS_OK) {
@@ -93,7 +100,7 @@ final class GroupSteps {
         : new MoveFailure(reason);
   }
 
-  /** See {@link GroupCalls#distanceNanos}. */
+  /** Returns the round-trip time to the farthest node, or 0 within a data centre. */
   long distanceNanos() {
     return calls.distanceNanos();
   }

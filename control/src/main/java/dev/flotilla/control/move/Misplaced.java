@@ -13,11 +13,14 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The slots that the ring places in another group, apart from those that are in a move. */
+/**
+ * The slots that still have to be migrated, because the consistent-hash ring assigns them to a
+ * group other than their owner. Slots that are already being migrated are excluded.
+ */
 final class Misplaced {
   private final ClusterState state;
 
-  /** By source, then by target. */
+  /** The slots by source group, and then by target group. */
   private final SortedMap<Integer, SortedMap<Integer, List<Integer>>> slots = new TreeMap<>();
 
   Misplaced(ClusterState state, SlotTable wanted) {
@@ -37,7 +40,7 @@ final class Misplaced {
     }
   }
 
-  /** Groups that are being removed come first. */
+  /** Returns the groups that own misplaced slots, starting with those that are being removed. */
   List<Integer> sources() {
     return slots.keySet().stream().sorted(Comparator.comparing(id -> !isDraining(id))).toList();
   }
@@ -47,7 +50,7 @@ final class Misplaced {
     return spec != null && spec.getState() == GroupState.GROUP_STATE_DRAINING;
   }
 
-  /** The slots that should leave a group, ascending, by target. */
+  /** Returns the slots that should leave a group, keyed by target group and in ascending order. */
   SortedMap<Integer, List<Integer>> leaving(int source) {
     return slots.getOrDefault(source, new TreeMap<>());
   }

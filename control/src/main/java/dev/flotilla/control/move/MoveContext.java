@@ -1,6 +1,12 @@
 package dev.flotilla.control.move;
 
-/** What all moves of one mover share. */
+/**
+ * The settings and services shared by all moves (slot migrations) of one {@link Mover}.
+ *
+ * @param turns lets only one move at a time freeze (block requests for) its slots
+ * @param steps sends a move's commands to the groups
+ * @param records stores each move's state in the metadata group
+ */
 record MoveContext(
     MoveSettings settings,
     Timers timers,

@@ -3,7 +3,7 @@ package dev.flotilla.control.move;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
-/** Why a step did not succeed, in words for an operator. */
+/** The failure of a step of a move (slot migration), with a message for operators. */
 final class MoveFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
   private static final int MAX_MESSAGE_CHARS = 300;
@@ -19,7 +19,7 @@ final class MoveFailure extends RuntimeException {
     this(message, false);
   }
 
-  /** The slots change faster than this attempt could follow. */
+  /** Returns a failure meaning that the slots changed faster than the attempt could copy them. */
   static MoveFailure tooBusy(String message) {
     return new MoveFailure(message, true);
   }

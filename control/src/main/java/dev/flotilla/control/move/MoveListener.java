@@ -2,19 +2,22 @@ package dev.flotilla.control.move;
 
 import dev.flotilla.proto.control.v1.Move;
 
-/** Learns how moves went, for metrics. Must not block. */
+/** Observes moves (slot migrations) for metrics. Methods must not block. */
 public interface MoveListener {
   MoveListener NONE = new MoveListener() {};
 
-  /** The target serves the slots and the source has deleted them. */
+  /** Called when the target group serves the slots and the source group has deleted its copy. */
   default void completed(Move move) {}
 
-  /** An attempt has been aborted, or could not begin. */
+  /** Called when an attempt was aborted or could not start. */
   default void failed(Move move) {}
 
-  /** A move waits this long, to leave the time to clients. */
+  /** Called when a move is delayed by the given time to leave capacity for clients. */
   default void rested(long nanos) {}
 
-  /** Frozen slots are served again, by either side, this long after Freeze was sent. */
+  /**
+   * Called when either group serves the slots again, with the time for which the handover blocked
+   * their requests.
+   */
   default void paused(long nanos) {}
 }

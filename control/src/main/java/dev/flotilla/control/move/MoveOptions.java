@@ -3,9 +3,10 @@ package dev.flotilla.control.move;
 import java.util.function.LongSupplier;
 
 /**
- * What a mover needs besides its connections.
+ * The options of a {@link Mover}, which migrates slots between groups.
  *
- * @param wallMillis milliseconds since 1970. Only shown to operators; no decision depends on it
+ * @param wallMillis supplies the milliseconds since the Unix epoch, which are only displayed to
+ *     operators and affect no decision
  */
 public record MoveOptions(LongSupplier wallMillis, MoveSettings settings, MoveListener listener) {
   public MoveOptions(LongSupplier wallMillis) {

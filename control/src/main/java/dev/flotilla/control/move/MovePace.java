@@ -9,24 +9,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Measures how fast slots move, from whole moves with their rests and deletions. Under load it
- * keeps each move to a few seconds, so that the time left is soon known.
+ * Estimates the throughput of moves (slot migrations) from their end-to-end durations, including
+ * throttling and cleanup. Under client load, the estimator also sizes each move to take a few
+ * seconds, so that an estimate of the remaining time is available early.
  */
 final class MovePace {
   private static final long MOVE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** A move has some twenty steps however small it is, which must not take most of its time. */
+  /**
+   * The round trips added to a move's target duration. Even the smallest move has about twenty
+   * steps, whose latency must not dominate.
+   */
   private static final int MOVE_ROUND_TRIPS = 80;
 
-  /** The first moves are small, so their fixed costs would distort an earlier estimate. */
+  /**
+   * The minimum time that the samples must span. The first moves are small, so their fixed costs
+   * would distort an earlier estimate.
+   */
   private static final long MIN_SPAN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Older moves are forgotten, so that the estimate follows the load and the budget. */
+  /** The sliding window of the estimate, which lets it follow changes in load and throttling. */
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private static final int MAX_MARKS = 1_024;
 
-  /** So many slots had moved by this time. */
+  /** The cumulative number of slots that had been moved at a point in time. */
   private record Mark(long nanos, long slots) {}
 
   private final MoveSettings settings;
@@ -41,20 +48,20 @@ final class MovePace {
     this.wallMillis = wallMillis;
   }
 
-  /** Nothing is left to move. */
+  /** Discards the measurements. Called when no slots are left to move. */
   void forget() {
     marks.clear();
     loadedBytes = 0;
   }
 
-  /** The most bytes of the next move. */
+  /** Returns the maximum size of the next move. */
   long maxBytes(boolean loaded) {
     return loaded
         ? Math.min(Math.max(loadedBytes, settings.firstBytes()), settings.maxBytes())
         : settings.maxBytes();
   }
 
-  /** Notes a move that this driver has taken from its beginning to its end. */
+  /** Records a move that this process ran from start to finish. */
   void ended(Move move, long beganNanos, boolean loaded, long distanceNanos) {
     long now = nanoTime.getAsLong();
     if (loaded) {
@@ -62,7 +69,7 @@ final class MovePace {
       loadedBytes = (long) ((double) move.getBytes() * wantedNanos / Math.max(1, now - beganNanos));
     }
     if (!marks.isEmpty() && beganNanos - marks.getLast().nanos() >= WINDOW_NANOS) {
-      marks.clear(); // an outage says nothing about the moves that follow it
+      marks.clear(); // An outage does not predict the rate of later moves.
     }
     if (marks.isEmpty()) {
       marks.add(new Mark(beganNanos, 0));

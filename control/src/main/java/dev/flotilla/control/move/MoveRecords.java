@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the records of moves in {@code meta}. Writes run one at a time, each on the
- * result of the one before, so that parallel moves do not conflict over the table. A write is
- * decided again and repeated until {@code meta} answers, since nothing can go on without it.
+ * Reads and writes the records of moves (slot migrations) in the metadata group. Writes run one at
+ * a time, each based on the result of the previous one, so that parallel moves do not conflict on
+ * the slot table. A failed write is recomputed and retried indefinitely, because the move cannot
+ * proceed without it.
  */
 final class MoveRecords {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRecords.class);
@@ -45,7 +46,7 @@ final class MoveRecords {
     this.timers = timers;
   }
 
-  /** The newest state seen, with this mover's own writes. */
+  /** Returns the newest known cluster state, including this object's own writes. */
   ClusterState state() {
     return Objects.requireNonNull(state);
   }
@@ -56,7 +57,7 @@ final class MoveRecords {
     }
   }
 
-  /** A group's outgoing move, with its id. */
+  /** Returns the group's outgoing move, with its id filled in. */
   Optional<Move> of(int source) {
     return Optional.ofNullable(state().moves().get(source))
         .map(move ->
@@ -65,7 +66,7 @@ final class MoveRecords {
                 : move);
   }
 
-  /** The record as it is now, unless that move has ended. */
+  /** Returns the move's current record, or empty if the move has ended. */
   Optional<Move> current(Move move) {
     return of(move.getSource())
         .filter(
@@ -76,7 +77,10 @@ final class MoveRecords {
     return current(move).filter(now -> now.getPhase() == phase).isPresent();
   }
 
-  /** Whether {@code meta} answers, and has not decided the move. */
+  /**
+   * Checks that the metadata group is available, and completes with whether the move is neither
+   * committed nor aborted yet.
+   */
   CompletableFuture<Boolean> confirm(Move move) {
     return store
         .read()
@@ -84,7 +88,10 @@ final class MoveRecords {
         .thenApply(_ -> isIn(move, MovePhase.MOVE_PHASE_COPYING));
   }
 
-  /** Returns the move with its id; empty if the cluster has changed since it was chosen. */
+  /**
+   * Records the start of a move. Completes with the move and its new id, or empty if a change to
+   * the cluster has invalidated the move.
+   */
   CompletableFuture<Optional<Move>> begin(Move move) {
     Move copying = move.toBuilder().setPhase(MovePhase.MOVE_PHASE_COPYING).build();
     return write(
@@ -125,7 +132,13 @@ final class MoveRecords {
         .requireUnchanged(StateKeys.SPECS + move.getTarget());
   }
 
-  /** Gives the slots to the target, unless the move is decided already. */
+  /**
+   * Commits the move by assigning its slots to the target group, unless it is already committed or
+   * aborted.
+   *
+   * @param seal the digest of the copied data, and the source's log index at which writes to the
+   *     slots stopped
+   */
   CompletableFuture<?> commit(Move move, Seal seal) {
     return writeIf(
         move,
@@ -163,7 +176,10 @@ final class MoveRecords {
     return table.clearGroupEpochs().addAllGroupEpochs(epochs.values()).build();
   }
 
-  /** Leaves the slots with the source, unless the move is decided already. */
+  /**
+   * Aborts the move, leaving its slots with the source group, unless it is already committed or
+   * aborted.
+   */
   CompletableFuture<?> abort(Move move) {
     return writeIf(
         move,
@@ -171,15 +187,15 @@ final class MoveRecords {
         change -> change.put(move.toBuilder().setPhase(MovePhase.MOVE_PHASE_ABORTED).build()));
   }
 
-  /** Records why a decided move does not end. */
+  /** Records why a committed or aborted move cannot finish. */
   CompletableFuture<?> report(Move move, String problem) {
     return writeIf(
         move, move.getPhase(), change -> change.put(move.toBuilder().setProblem(problem).build()));
   }
 
   /**
-   * Ends a decided move, and notes its pause and the pace. Returns false if another driver has
-   * ended it.
+   * Ends a committed or aborted move, and records how long it blocked requests and the measured
+   * migration rate. Completes with false if another coordinator has already ended the move.
    */
   CompletableFuture<Boolean> end(Move move, long pauseNanos, Optional<Pace> pace) {
     long pauseMicros = TimeUnit.NANOSECONDS.toMicros(pauseNanos);
@@ -207,7 +223,7 @@ final class MoveRecords {
     return next.setLongestPauseMicros(Math.max(pauseMicros, last.getLongestPauseMicros())).build();
   }
 
-  /** Deletes the record of a waiting move that is not wanted any more. */
+  /** Deletes the record of a waiting move that is no longer needed. */
   CompletableFuture<?> forget(Move waiting) {
     return write((_, change) -> {
       if (of(waiting.getSource()).equals(Optional.of(waiting))) {
@@ -236,7 +252,8 @@ final class MoveRecords {
   }
 
   /**
-   * @return the revision; empty if {@code decide} wrote nothing, as after a lost answer
+   * Queues a write. Completes with its revision, or empty if {@code decide} produced no change, as
+   * when an earlier attempt succeeded but its response was lost.
    */
   private CompletableFuture<Optional<Long>> write(BiConsumer<ClusterState, StateChange> decide) {
     Write write = new Write(decide);

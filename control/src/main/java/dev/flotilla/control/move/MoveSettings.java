@@ -3,17 +3,20 @@ package dev.flotilla.control.move;
 import java.time.Duration;
 
 /**
- * The sizes and limits of moves.
+ * The sizes and limits of moves (slot migrations). A move copies records in pages, freezes the
+ * slots (blocks their requests) to copy the last changes, and finally deletes the source's copy.
  *
- * @param maxSlots of a move; a quarter of it under load
- * @param maxBytes of a move, unless it has one slot
- * @param parallelMoves in the whole cluster
- * @param pageBytes of a page; a quarter of it under load
- * @param backlogBytes the slots are frozen once no more than this is left to copy
- * @param trimRecords deleted by one log entry; at most 1,000
- * @param firstBytes of the first move under load; later ones grow with the measured pace
- * @param minPercent the share of the time that moves get under load, even if operators allow less
- * @param freezeLimit a first attempt is aborted if its slots are frozen this long without a seal
+ * @param maxSlots the maximum number of slots per move; a quarter of this applies under client load
+ * @param maxBytes the maximum size of a move, unless it has only one slot
+ * @param parallelMoves the maximum number of concurrent moves in the cluster
+ * @param pageBytes the size of a page; a quarter of this applies under load
+ * @param backlogBytes the amount left to copy at or below which the slots are frozen
+ * @param trimRecords the number of records deleted per log entry, at most 1,000
+ * @param firstBytes the size of the first move under load; later moves grow with the measured rate
+ * @param minPercent the minimum percentage of time that moves get under load, even if operators
+ *     configure less
+ * @param freezeLimit how long a first attempt may keep its slots frozen before it is aborted,
+ *     unless the target has verified its copy by then
  */
 public record MoveSettings(
     int maxSlots,

@@ -25,15 +25,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses and runs the moves that bring the table to {@link ClusterState#wantedSlots()}. Each move
- * is chosen from the newest state, so the wanted state may change at any time. It stops when its
- * connections and timers stop calling back.
+ * Schedules and runs the moves (slot migrations) that bring the slot table to {@link
+ * ClusterState#wantedSlots()}. The mover runs on the metadata group's leader. Each move is chosen
+ * from the newest cluster state, so the desired state may change at any time. The mover stops when
+ * its connections and timers stop invoking callbacks.
  */
 public final class Mover {
   private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The first retry of a move waits as long as this many retries of a single step. */
+  /**
+   * The offset added to a move's failure count, so that retries of a whole move back off longer
+   * than retries of a single step.
+   */
   private static final int BACKOFF_HEAD_START = 3;
 
   private final MoveOptions options;
@@ -41,14 +45,17 @@ public final class Mover {
   private final MoveRecords records;
   private final PeriodicTask planning;
 
-  // All by source.
+  // Both maps are keyed by source group.
   private final SortedMap<Integer, Attempt> running = new TreeMap<>();
   private final Map<Integer, AttemptLimits> limits = new TreeMap<>();
 
-  /** Sources that wait after a failure, or whose record is being deleted. */
+  /**
+   * The source groups that must not start a move, because they are backing off after a failure or
+   * their record is being deleted.
+   */
   private final SortedSet<Integer> resting = new TreeSet<>();
 
-  /** The ring is computed once for each set of groups. */
+  /** The groups for which the cached slot assignment of the consistent-hash ring was computed. */
   private List<RingGroup> ringOf = List.of();
 
   private @Nullable SlotTable ring;
@@ -78,7 +85,7 @@ public final class Mover {
     return spec == null ? "group " + group : spec.getName();
   }
 
-  /** Passes on each copy of the state that the driver sees. */
+  /** Receives each new version of the cluster state. */
   public void update(ClusterState state) {
     if (firstRevision == 0) {
       firstRevision = state.revision();
@@ -87,7 +94,10 @@ public final class Mover {
     planSoon();
   }
 
-  /** Never plans inside a callback of a move, which may itself be inside {@link #plan}. */
+  /**
+   * Schedules {@link #plan} asynchronously, because the caller may be a move's callback that is
+   * already running inside that method.
+   */
   private void planSoon() {
     if (!scheduled) {
       scheduled = true;
@@ -150,7 +160,9 @@ public final class Mover {
   }
 
   /**
-   * @param last the record of the source's failed attempts
+   * Starts a move from the source to a target group that is free, if there is one.
+   *
+   * @param last the record of the source's failed attempts, or null if there were none
    */
   private void start(int source, @Nullable Move last, SortedMap<Integer, List<Integer>> leaving) {
     List<Integer> free =
@@ -166,7 +178,7 @@ public final class Mover {
             : Move.newBuilder()
                 .setSource(source)
                 .setStartedAtMillis(options.wallMillis().getAsLong());
-    // A target that is down must not hold up the source's other moves.
+    // Rotate through the targets, so that one that is down does not block the source's other moves.
     int target = free.get(move.getFailures() % free.size());
     List<Integer> slots = leaving.getOrDefault(target, List.of());
     int count = Math.min(slots.size(), limitsOf(source).maxSlots());

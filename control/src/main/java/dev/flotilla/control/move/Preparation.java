@@ -10,15 +10,24 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Before a move begins: checks both groups' clocks, and cuts its slots to the size limit. */
+/**
+ * Prepares a move (slot migration). The preparation checks the clock skew between the two groups,
+ * surveys (measures) the candidate slots, and keeps as many as fit the size limit.
+ */
 final class Preparation {
-  /** Keys would expire that much early at the target, or its seal would wait that long. */
+  /**
+   * The maximum clock skew. Depending on its direction, skew makes keys expire early at the target,
+   * or delays the handover until the target's clock catches up.
+   */
   private static final long MAX_SKEW_MILLIS = 200;
 
-  /** Before each move under load. However small a move is, every process reads a new table. */
+  /**
+   * The delay before each move under client load. Even the smallest move makes every process read a
+   * new slot table.
+   */
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Ends the survey of a slot that grows as fast as it is read. */
+  /** Bounds the survey of a slot that grows as fast as it is read. */
   private static final int MAX_SURVEY_STEPS = 4_096;
 
   private final MoveContext context;
@@ -28,10 +37,10 @@ final class Preparation {
   private ByteString cursor = ByteString.EMPTY;
   private int surveySteps;
 
-  /** The slot being read, as far as it has been. */
+  /** The size so far of the slot that is being surveyed. */
   private final SlotSize.Builder open = SlotSize.newBuilder();
 
-  // Of the slots before it.
+  // The totals of the slots before the current one.
   private long keys;
   private long bytes;
 
@@ -42,7 +51,7 @@ final class Preparation {
     this.slots = wanted.getSlotsList();
   }
 
-  /** Returns the move with a first part of its slots, and their size. */
+  /** Returns the move, reduced to a prefix of its slots and annotated with their size. */
   static CompletableFuture<Move> of(MoveContext context, Move wanted) {
     Preparation preparation = new Preparation(context, wanted);
     return preparation

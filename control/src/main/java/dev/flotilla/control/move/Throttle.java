@@ -9,14 +9,21 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which groups serve clients, and keeps all their moves within one {@link BackgroundBudget}.
- * A step's cost falls on the replicas, so it is taken from the time until their answer.
+ * Throttles moves (slot migrations) while their groups are serving clients, by keeping all moves
+ * within one {@link BackgroundBudget}. The replicas do the actual work, so the cost of a move's
+ * step is estimated from its response time.
  */
 final class Throttle {
-  /** However slow an empty call was, a step costs this part of its time at least. */
+  /**
+   * A step is charged at least its duration divided by this number, however high the baseline
+   * latency is.
+   */
   private static final int MIN_COST_DIVISOR = 4;
 
-  /** The last two times of a call that does no work. */
+  /**
+   * The last two latencies of a no-op call to a group. The lower one is the group's baseline
+   * latency.
+   */
   private record RoundTrips(long last, long previous) {}
 
   private final MoveSettings settings;
@@ -37,12 +44,15 @@ final class Throttle {
     budget.setFloorPercent(Math.max(percent, settings.minPercent()));
   }
 
-  /** Notes a group's count of requests. It starts anew with another leader. */
+  /** Records a group's cumulative request count, which restarts when the leader changes. */
   void observe(int group, long requests) {
     rates.computeIfAbsent(group, _ -> new RequestRate(timers::nanoTime)).observe(requests);
   }
 
-  /** Nothing is left to move, and what was measured says nothing about the next change. */
+  /**
+   * Discards the measurements when no slots are left to move, because they would be stale by the
+   * next resharding.
+   */
   void forget() {
     rates.clear();
     roundTrips.clear();
@@ -54,15 +64,17 @@ final class Throttle {
   }
 
   /**
-   * Charges a step that the group has answered after this time. A round trip is deducted: waiting
-   * behind the clients takes nothing from them, and would stall the moves of an overloaded cluster.
+   * Charges a step that took the given time. The baseline latency is deducted, because queueing
+   * behind client requests costs the clients nothing, and charging for it would stall moves in an
+   * overloaded cluster.
    */
   void charge(int group, long nanos, long distanceNanos) {
     RoundTrips trips = roundTrips.get(group);
     long waitedNanos = trips == null ? 0 : Math.min(trips.last(), trips.previous());
-    // The replicas of an idle target often share their machines with those of a busy source.
+    // Use the busiest group's rate, because the replicas of an idle target often share machines
+    // with those of a busy source.
     double busiest = rates.keySet().stream().mapToDouble(id -> rateOf(id, 0)).max().orElse(0);
-    // The way to the leader, and from there to a majority, is certainly no work.
+    // The network time to the leader, and from there to a majority, is never counted as work.
     long travelNanos = Math.min(waitedNanos, 2 * distanceNanos);
     long leastNanos = Math.max(0, nanos - travelNanos) / MIN_COST_DIVISOR;
     budget.spend(Math.max(nanos - waitedNanos, leastNanos), busiest);
@@ -74,18 +86,23 @@ final class Throttle {
   }
 
   /**
-   * A source counts as loaded until its rate is known, which takes a few pages. A target is asked
-   * only once in a move, so it counts as idle until then.
+   * Returns whether the move's source or target is under client load. While its request rate is
+   * unknown, a source counts as loaded, which lasts for a few steps. A target with an unknown rate
+   * counts as idle, because it is sampled only once per move.
    */
   boolean isLoaded(Move move) {
     double source = rateOf(move.getSource(), BackgroundBudget.BUSY_PER_SECOND);
     return budget.share(Math.max(source, rateOf(move.getTarget(), 0))) < 1;
   }
 
-  /** Completes when the move may take its next step; at once without load. */
+  /**
+   * Returns a future that completes when the move may take its next step, which is immediately if
+   * there is no load.
+   */
   CompletableFuture<@Nullable Void> rest(Move move) {
     long latestNanos = timers.nanoTime() + BackgroundBudget.MAX_REST_NANOS;
-    // Steps that were still under way, also those of other moves, lengthen the rest.
+    // Check again after sleeping, because steps that were still in flight, including those of other
+    // moves, extend the delay.
     return Timers.until(() -> {
       long nanos =
           isLoaded(move) ? Math.min(budget.restNanos(), latestNanos - timers.nanoTime()) : 0;

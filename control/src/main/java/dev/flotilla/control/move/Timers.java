@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waiting and repeating, as futures. */
+/**
+ * Future-based helpers for sleeping, backoff and asynchronous loops, built on an injected clock and
+ * timer.
+ */
 final class Timers {
   private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -34,13 +37,19 @@ final class Timers {
     return done;
   }
 
-  /** Doubles with each failure, up to the limit. Jitter keeps two drivers out of step. */
+  /**
+   * Returns a delay that doubles with each failure, up to the limit. Jitter keeps competing
+   * processes from retrying in lockstep.
+   */
   long backoffNanos(int failures, long maxNanos) {
     long nanos = Math.min(FIRST_BACKOFF_NANOS << Math.clamp(failures, 0, 20), maxNanos);
     return nanos / 2 + environment.random().nextLong(nanos / 2 + 1);
   }
 
-  /** Runs the step until it answers true or fails. Memory does not grow with the repetitions. */
+  /**
+   * Repeats the step until it yields true or fails. Memory use does not grow with the number of
+   * iterations.
+   */
   static CompletableFuture<@Nullable Void> until(Supplier<CompletableFuture<Boolean>> step) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     repeat(step, done);

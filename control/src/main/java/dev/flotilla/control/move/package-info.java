@@ -1,61 +1,69 @@
 /**
- * Moves slots between groups until the table equals the ring. A move takes a set of slots from a
- * source to a target, with their values, revisions, expiry times and sessions. Its steps are
- * defined in {@code flotilla/kv/v1/move.proto}, and its record in {@code meta} is {@code Move} of
- * {@code flotilla/control/v1/control.proto}.
+ * Live shard migration by iterative pre-copy, with a two-phase commit for the handover. Slots are
+ * migrated between groups until the slot table matches the consistent-hash ring. A move (one
+ * migration) transfers a set of slots from a source group to a target group, with their values,
+ * revisions, expiry times and retry sessions (client sessions for deduplication). The driver (the
+ * control loop on the leader of the metadata group, {@code meta}) coordinates all moves. The steps
+ * are defined in {@code flotilla/kv/v1/move.proto}, and a move's record in the metadata group is
+ * the message {@code Move} of {@code flotilla/control/v1/control.proto}.
  *
  * <h2>Steps</h2>
  *
  * <pre>
  * step      where    effect
- * Survey    source   none; the slots' sizes decide how many of them the move takes
- * Begin     meta     COPYING. The revision of this write is the move's id
- * Export    source   the leader scans the slots, then sends again what changed behind its cursor
- * Import    target   stores numbered pages under their final keys; clients cannot see them
- * Freeze    source   once little is left. From this log index F on, the slots answer SLOT_MOVING
- * Seal      target   the last page, with F, the digest and the source's time. Ready if the digest is equal
- * Decide    meta     COMMITTED, together with the new table and epoch, or ABORTED
- * Activate  target   after COMMITTED: it serves the slots, and its events get the marker (source, F)
- * Release   source   after COMMITTED: the slots answer WRONG_SHARD
- * Abort     both     after ABORTED: the source serves again, and the target refuses further pages
- * Trim      either   the side that does not serve the slots deletes their records, a few per entry
+ * Survey    source   reads the slots' sizes, which decide how many slots the move includes
+ * Begin     meta     records the phase COPYING. The revision of this write is the move's id
+ * Export    source   the leader scans the slots, then resends what changed behind its cursor
+ * Import    target   stores numbered pages of records under their final keys, invisible to clients
+ * Freeze    source   runs once little is left. From its log index F on, requests get SLOT_MOVING
+ * Seal      target   imports the last page, with F, a digest of the data and the source's time.
+ *                    The target is prepared if its own digest matches
+ * Decide    meta     records COMMITTED, together with the new slot table and epoch, or ABORTED
+ * Activate  target   after COMMITTED: serves the slots, and adds the marker (source, F) to its
+ *                    change events
+ * Release   source   after COMMITTED: requests for the slots get WRONG_SHARD
+ * Abort     both     after ABORTED: the source serves again, and the target rejects further pages
+ * Trim      either   the side that does not own the slots deletes their records, a few per log entry
  * </pre>
  *
- * Clients wait from Freeze to Activate: four commits and one read. Before Trim, the source's slots
- * are surveyed again. If they differ from the sealed digest, they are kept and the move stays open.
+ * Clients wait from Freeze to Activate, which takes four commits and one read. Before Trim, the
+ * source's slots are surveyed again. If they differ from the sealed digest, they are kept and the
+ * move remains unfinished.
  *
- * <h2>Why it is safe</h2>
+ * <h2>Safety</h2>
  *
  * <ul>
- *   <li>At most one group serves a slot. Only the decision in {@code meta} ends a frozen or a
- *       sealed state; no timeout does. The decision compares the move's record, so there is only
- *       one.
+ *   <li>At most one group serves a slot. Only the decision in the metadata group ends a frozen or
+ *       sealed state; no timeout does. The decision is a compare-and-set on the move's record, so a
+ *       move is decided only once.
  *   <li>Ownership is checked when a command is applied and at every read, so every acknowledged
- *       write and its session come before F and are inside the digest.
- *   <li>Every step can be repeated. A group has one outgoing and one incoming move at most,
- *       remembers the last id of each, aborted ones too, and ignores older ones. So late messages
- *       and a second driver do no harm.
- *   <li>The expiry sweep leaves the records of a move alone, and takes them up afterwards. The
- *       target seals only when its time has reached the source's, so no expired key returns.
+ *       write and its session precede F and are covered by the digest.
+ *   <li>Every step is idempotent. A group has at most one outgoing and one incoming move. It stores
+ *       the latest id in each direction, even of an aborted move, and ignores older ids. Delayed
+ *       messages and a second driver are therefore harmless.
+ *   <li>The expiry sweep skips the records of a move until the move has ended. The target seals
+ *       only when its clock has reached the source's, so no expired key reappears.
  * </ul>
  *
  * <h2>Failures</h2>
  *
- * Any trouble before the decision aborts the move, and so does a freeze that lasts too long. A new
+ * Any failure before the decision aborts the move, as does a freeze that lasts too long. A new
  * driver aborts the moves that are copying, and repeats the steps of those that are decided. After
- * the decision every step is repeated until it succeeds. While {@code meta} is down, frozen slots
- * stay frozen, so the driver reads {@code meta} just before Freeze.
+ * the decision, every step is retried until it succeeds. Frozen slots stay frozen while the
+ * metadata group is down, so the driver reads from that group just before Freeze.
  *
- * <p>If the slots change faster than they are copied, the next attempt takes half of them, has no
- * rests and may freeze for longer. A single slot is frozen whatever is left.
+ * <p>If the slots change faster than they are copied, the next attempt includes half as many, is
+ * not throttled and may freeze for longer. A move of a single slot freezes regardless of the
+ * remaining backlog.
  *
- * <h2>Clients first</h2>
+ * <h2>Throttling</h2>
  *
- * While a group serves clients, its moves wait before they begin, take fewer slots, send smaller
- * pages and rest after each step, for longer the more it has cost ({@code Throttle}). Moves copy in
- * parallel but freeze in turns, because a list needs a moment in which no group is frozen.
+ * While a group is serving clients, its moves start after a delay, include fewer slots, send
+ * smaller pages and pause after each step, for longer the more the step has cost ({@code
+ * Throttle}). Moves copy in parallel but freeze one at a time, because listing keys needs a moment
+ * in which no group is frozen.
  *
- * <p>Nothing here has a thread or a clock. All calls and callbacks must come one at a time.
+ * <p>No class in this package owns a thread or a clock. All calls and callbacks must be serialized.
  */
 @NullMarked
 package dev.flotilla.control.move;

@@ -1,8 +1,11 @@
 package dev.flotilla.control.operations;
 
 /**
- * @param dryRun only says what the change would move, or why it would be refused
- * @param force moves slots although clients of 0.1 are connected, which then stop working
+ * The options of an administrative change, such as adding or removing a group.
+ *
+ * @param dryRun whether to only report what the change would migrate, or why it would be rejected
+ * @param force whether to migrate slots even though clients of release 0.1 are connected, which
+ *     then stop working
  */
 public record ChangeOptions(boolean dryRun, boolean force) {
   public static final ChangeOptions DEFAULT = new ChangeOptions(false, false);

@@ -3,12 +3,15 @@ package dev.flotilla.control.operations;
 import java.util.List;
 
 /**
- * A change that was stored, or would be. The figures are estimates for all that then has to move.
+ * The result of an administrative change or its dry run. The numbers are estimates for all data
+ * that has to be migrated afterwards.
  *
- * @param summary one sentence
- * @param changed false for a dry run, and when the change was wanted already
- * @param seconds 0 = not known; {@link Overview.Progress} has an estimate once slots have moved
- * @param nodes the names of the nodes that get new replicas
+ * @param summary a one-sentence description of the change
+ * @param changed whether the change was stored; false for a dry run, or if the desired state
+ *     already included it
+ * @param seconds the estimated duration, or 0 if unknown; {@link Overview.Progress} has an estimate
+ *     once slots have moved
+ * @param nodes the names of the nodes that receive new replicas
  */
 public record ChangeResult(
     String summary,

@@ -19,13 +19,16 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Lists, adds and removes groups, nodes and quotas. A change returns once the wanted state is
- * stored; {@link #overview} shows its progress. Every change may be repeated. Futures fail with
- * {@link RefusedChange}, or with {@link MetaException} when {@code meta} does not answer.
- * Thread-safe.
+ * The administrative operations on groups, nodes, quotas and the planner (the component that places
+ * replicas and leaders). A change completes once the desired state is stored, and {@link #overview}
+ * shows its progress. Every change is safe to retry. Futures fail with {@link RefusedChange}, or
+ * with {@link MetaException} if the metadata group is unavailable. Thread-safe.
  */
 public final class ClusterOperations {
-  /** A change is decided again when another one came between. Nodes register in crowds. */
+  /**
+   * The maximum number of attempts at a change that conflicts with concurrent changes. The limit is
+   * high because many nodes may register at the same time.
+   */
   private static final int MAX_ATTEMPTS = 32;
 
   private final StateStore store;
@@ -46,13 +49,16 @@ public final class ClusterOperations {
                 .thenApply(reports -> Overview.of(state, reports, wallMillis.getAsLong())));
   }
 
-  /** Adds a group, or keeps one that is being removed. */
+  /** Adds a group, or cancels the removal of a group with that name. */
   public CompletableFuture<ChangeResult> addGroup(NewGroup group, ChangeOptions options) {
     return changeGroups(options, changes -> changes.add(group));
   }
 
   /**
-   * @param deleteData allows it for a group of the kind {@code mvcc}, whose keys cannot move
+   * Removes a group after migrating its slots to the other groups.
+   *
+   * @param deleteData whether to allow removing an {@code mvcc} (etcd-compatible) group, whose keys
+   *     cannot be migrated and are deleted
    */
   public CompletableFuture<ChangeResult> removeGroup(
       String name, boolean deleteData, ChangeOptions options) {
@@ -68,17 +74,20 @@ public final class ClusterOperations {
     return change(options, (state, reports) -> new NodeChanges(state).remove(name, reports));
   }
 
-  /** For maintenance: the node loses its leaderships, and is not replaced while it is away. */
+  /**
+   * Pauses a node for maintenance. The node gives up its leaderships, and its replicas are not
+   * replaced while it is down.
+   */
   public CompletableFuture<ChangeResult> pauseNode(String name, ChangeOptions options) {
     return change(options, (state, _) -> new NodeChanges(requirePlanner(state)).pause(name));
   }
 
-  /** Ends a node's pause, or keeps a node that is being removed. */
+  /** Ends a node's pause, or cancels its removal. */
   public CompletableFuture<ChangeResult> resumeNode(String name, ChangeOptions options) {
     return change(options, (state, _) -> new NodeChanges(state).resume(name));
   }
 
-  /** What the planner does and waits for. */
+  /** Returns the planner's running and waiting steps, and its settings. */
   public CompletableFuture<PlacementReport> placement() {
     return store
         .read()
@@ -92,7 +101,9 @@ public final class ClusterOperations {
   }
 
   /**
-   * @param settings as operators write them
+   * Changes the planner's settings.
+   *
+   * @param settings the values by setting name, in the text form that operators enter
    */
   public CompletableFuture<PlacementReport> setPlacement(
       Map<String, String> settings, boolean dryRun) {
@@ -119,7 +130,7 @@ public final class ClusterOperations {
         .thenApply(reports -> PlacementReport.of(state, reports, wallMillis.getAsLong(), change));
   }
 
-  /** The quotas, with the use that the survey finds. */
+  /** Returns the quotas with their current usage. */
   public CompletableFuture<QuotaReport> quotas(QuotaSurvey survey) {
     return store
         .read()
@@ -127,7 +138,7 @@ public final class ClusterOperations {
         .thenApply(quotas -> new QuotaReport("", false, false, quotas));
   }
 
-  /** Adds a quota, or replaces the one with its prefix. */
+  /** Adds a quota, or replaces the quota that has the same key prefix. */
   public CompletableFuture<QuotaReport> setQuota(Quota quota, boolean dryRun, QuotaSurvey survey) {
     return changeQuotas(dryRun, survey, changes -> changes.set(quota));
   }
@@ -155,7 +166,10 @@ public final class ClusterOperations {
     return store.read().thenApply(state -> LimitsReport.of(requireLevel(state), "", false, false));
   }
 
-  /** Orders a higher limit of values. It holds once {@link #limits} shows it. */
+  /**
+   * Requests a higher maximum value size. The new limit is in effect once {@link #limits} reports
+   * it.
+   */
   public CompletableFuture<LimitsReport> raiseValueLimit(long bytes, boolean dryRun) {
     return decided(
             1, dryRun, state -> CompletableFuture.completedFuture(LimitChanges.raise(state, bytes)))
@@ -167,7 +181,7 @@ public final class ClusterOperations {
                 decision.result(dryRun).changed()));
   }
 
-  /** Records a node that has started. Writes nothing when it is recorded so already. */
+  /** Registers a node that has started. Nothing is written if its record is already up to date. */
   public CompletableFuture<Void> register(NodeSpec node) {
     return decided(
             1,
@@ -196,7 +210,10 @@ public final class ClusterOperations {
         .thenApply(decision -> decision.result(options.dryRun()));
   }
 
-  /** Completes with the decision that was stored, or would be. */
+  /**
+   * Computes a change from the current state and commits it, retrying on conflict. A dry run skips
+   * the commit.
+   */
   private CompletableFuture<Decision> decided(
       int number, boolean dryRun, Function<ClusterState, CompletableFuture<Decision>> decide) {
     return store
@@ -229,6 +246,10 @@ public final class ClusterOperations {
     return state;
   }
 
+  /**
+   * Rejects the operation unless the feature level (the cluster-wide version) is at least that of
+   * release 0.2.
+   */
   private static ClusterState requireLevel(ClusterState state) {
     if (state.level() < Levels.V0_2) {
       throw RefusedChange.conflict(

@@ -36,7 +36,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Decides on changes of the set of groups and of their weights. Pure. */
+/**
+ * Validates and prepares the changes that add a group, remove one, or set its weight on the
+ * consistent-hash ring. A {@code kv} group owns slots of the sharded keys, while an {@code mvcc}
+ * group stores a separate, etcd-compatible keyspace. A new group is {@code FOUNDING} until its
+ * founders (initial voters) have bootstrapped it. This class performs no I/O.
+ */
 final class GroupChanges {
   private static final int MAX_ID = 65_535;
   private static final int STURDY_VOTERS = 3;
@@ -53,7 +58,7 @@ final class GroupChanges {
     this.reports = reports;
     this.options = options;
     this.nowMillis = nowMillis;
-    // Of two operators who each remove one of the last two groups, only one may succeed.
+    // If two operators each remove one of the last two groups, only one of them may succeed.
     this.change =
         new StateChange(state).requireNoWrites(StateKeys.SPECS).requireNoWrites(StateKeys.NODES);
   }
@@ -116,7 +121,10 @@ final class GroupChanges {
         "Add %s on %s.%s".formatted(wanted.name(), String.join(", ", names), warning), names);
   }
 
-  /** The same request again is no error, and brings a draining group back. */
+  /**
+   * Handles a request to add a group that already exists. A matching request succeeds, and cancels
+   * the removal of a draining group.
+   */
   private Decision addAgain(GroupSpec spec, GroupKind kind, NewGroup wanted) {
     List<String> nodes =
         state.members(spec.getId()).stream()
@@ -226,7 +234,7 @@ final class GroupChanges {
       if (spec == null || spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
         continue;
       }
-      // An election passes; a lost majority does not.
+      // An election is transient, so only the loss of a majority is a reason to reject the change.
       List<Member> voters = state.members(group).stream().filter(Member::getVoter).toList();
       long answering = voters.stream().filter(voter -> reports.answers(voter.getNode())).count();
       if (answering <= voters.size() / 2 && reports.leaderOf(group).isEmpty()) {
@@ -237,7 +245,10 @@ final class GroupChanges {
     }
   }
 
-  /** Space that a node gets back is not counted: it arrives only after the moves. */
+  /**
+   * Checks that each node has disk space for the incoming slots. Space freed by outgoing slots is
+   * not counted, because it becomes available only after the migration.
+   */
   private void checkDisks(ClusterState after, PendingSlots transfers) {
     SortedMap<Integer, Long> needed = new TreeMap<>();
     transfers
@@ -273,8 +284,9 @@ final class GroupChanges {
   }
 
   /**
-   * As many nodes as the smallest group of keys that survives a loss has voters. Without such a
-   * group three, or if there are too few, as many as the smallest group has.
+   * Chooses the least loaded nodes for a new group. The group gets as many voters as the smallest
+   * fault-tolerant {@code kv} group. If there is no such group, it gets three, or with too few
+   * nodes as many as the smallest group.
    */
   private List<NodeSpec> leastLoaded() {
     List<Integer> sizes =
@@ -337,7 +349,10 @@ final class GroupChanges {
     return List.copyOf(nodes.values());
   }
 
-  /** Whether the node answers from the disk that it has registered. */
+  /**
+   * Returns whether the node responds and still has the incarnation (the random id of its data
+   * directory) that it registered.
+   */
   private boolean isUp(NodeSpec node) {
     return reports
         .of(node.getId())
@@ -349,14 +364,17 @@ final class GroupChanges {
     return reports.of(node.getId()).filter(status -> NodeChoice.hasRoom(status, 0)).isPresent();
   }
 
-  /** The number at the end of the name, as in the cluster file, unless it was ever used. */
+  /**
+   * Chooses the id of a new group. As for groups in the configuration file, the id is the number at
+   * the end of the name, unless that id has ever been used.
+   */
   private int freeId(String name, GroupKind kind) {
-    // Clients use the keyspace with the lowest id unless they name one, so that must not change.
+    // Clients default to the keyspace with the lowest id, so a new keyspace must get a higher one.
     int lowest = kind == GroupKind.GROUP_KIND_MVCC ? defaultKeyspace() + 1 : 1;
     Matcher number = TRAILING_NUMBER.matcher(name);
     IntStream preferred =
         number.find() ? IntStream.of(Integer.parseInt(number.group())) : IntStream.empty();
-    // Other ids begin high, so that they do not take the numbers of later names.
+    // Fallback ids start high, so that they do not collide with the numbers in future group names.
     return IntStream.concat(
             preferred, IntStream.range(0, MAX_ID).map(i -> (2_000 + i) % MAX_ID + 1))
         .filter(id -> id >= lowest && id <= MAX_ID && !isUsed(id))
@@ -364,7 +382,7 @@ final class GroupChanges {
         .orElseThrow(() -> RefusedChange.conflict("All " + MAX_ID + " ids of groups are used."));
   }
 
-  /** The id of the first keyspace; 0 = there is none. */
+  /** Returns the id of the default keyspace, or 0 if there is none. */
   private int defaultKeyspace() {
     return state.specs().values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_MVCC && !isMeta(spec))
@@ -374,7 +392,10 @@ final class GroupChanges {
         .orElse(0);
   }
 
-  /** Nodes may have founded a group from an edited cluster file, with slots that others own. */
+  /**
+   * Returns whether the id is taken. The nodes' replicas are checked too, because nodes may have
+   * bootstrapped a group from an edited configuration file, with slots that other groups own.
+   */
   private boolean isUsed(int id) {
     return state.specs().containsKey(id)
         || reports.nodes().values().stream()

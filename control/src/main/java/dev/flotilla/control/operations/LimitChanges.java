@@ -9,7 +9,10 @@ import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.text.Sizes;
 import java.util.List;
 
-/** Decides an operator's change of the limit of a value. */
+/**
+ * Validates and prepares an operator's request to raise the maximum value size. Raising it requires
+ * the feature level (cluster-wide version) of release 0.5.
+ */
 final class LimitChanges {
   private LimitChanges() {}
 

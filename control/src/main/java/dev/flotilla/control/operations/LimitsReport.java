@@ -4,13 +4,16 @@ import dev.flotilla.control.state.ClusterState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limit of a value after a change, or without one. The API serves this record as it is.
+ * The response to reading or changing the maximum value size. The HTTP API serializes this record
+ * directly.
  *
- * @param summary of the change that was asked for, in one sentence; empty when there was none
- * @param changed whether that change was stored; false for a dry run, and when it was so already
- * @param valueBytes the limit that every group has
- * @param wantedValueBytes higher than that while the groups are being raised
- * @param fileValueBytes {@code limits.value-bytes} of the balancer that answers; null = not set
+ * @param summary a one-sentence description of the requested change, or empty if none was requested
+ * @param changed whether the change was stored; false for a dry run, or if nothing needed to change
+ * @param valueBytes the limit that is in effect in every group
+ * @param wantedValueBytes the requested limit, which is higher while an increase is being rolled
+ *     out to the groups
+ * @param fileValueBytes the setting {@code limits.value-bytes} in the responding balancer's
+ *     configuration file, or null if unset
  */
 public record LimitsReport(
     String summary,

@@ -4,23 +4,32 @@ import dev.flotilla.proto.control.v1.Pace;
 import dev.flotilla.proto.control.v1.Resharding;
 import dev.flotilla.proto.level.Levels;
 
-/** Estimates how long the slots that are left will take to move. */
+/** Estimates how long it will take to migrate the remaining slots of a resharding. */
 final class MoveEstimate {
-  /** After so long without a finished move, the pace says little. */
+  /** The time without a completed migration after which the recorded rate is too old to use. */
   private static final long STALE_MILLIS = 30_000;
 
-  /** Until then, founding a group weighs too much in the time since the change. */
+  /**
+   * The minimum elapsed time for using the mean rate. Before that, the time spent bootstrapping a
+   * new group would distort it.
+   */
   private static final long MIN_ELAPSED_MILLIS = 10_000;
 
   private MoveEstimate() {}
 
-  /** At the driver's recent pace; 0 = not known. */
+  /**
+   * Returns the remaining seconds at the recently recorded migration rate ({@link Pace}), or 0 if
+   * unknown.
+   *
+   * @param level the feature level (the cluster-wide version)
+   */
   static long seconds(Resharding change, int level, int slotsLeft, long nowMillis) {
     Pace pace = change.getPace();
     if (pace.getSlots() > 0 && nowMillis - pace.getMeasuredAtMillis() < STALE_MILLIS) {
       return Math.ceilDiv(pace.getMillis() * slotsLeft, pace.getSlots() * 1_000);
     }
-    // The mean rate counts outages as work, so it serves only while the driver may record no pace.
+    // The mean rate counts outages as working time, so it is used only while the coordinator may
+    // run a release that records no recent rate.
     return level < Levels.V0_4 ? atMeanRate(change, slotsLeft, nowMillis) : 0;
   }
 

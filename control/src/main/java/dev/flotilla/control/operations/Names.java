@@ -8,7 +8,7 @@ import dev.flotilla.proto.control.v1.NodeState;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** Names of groups, nodes and states, as operators read and write them. */
+/** Validates, resolves and formats the names of groups, nodes and states that operators see. */
 final class Names {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
@@ -47,7 +47,10 @@ final class Names {
         : of(node.getState());
   }
 
-  /** {@code GROUP_STATE_ACTIVE} is {@code active}. */
+  /**
+   * Returns the display name of a protobuf enum constant, such as {@code active} for {@code
+   * GROUP_STATE_ACTIVE}.
+   */
   static String of(Enum<?> value) {
     return value.name().substring(value.name().lastIndexOf('_') + 1).toLowerCase(Locale.ROOT);
   }

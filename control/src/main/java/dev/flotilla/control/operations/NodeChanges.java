@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Decides on changes of the set of nodes. Pure. */
+/**
+ * Validates and prepares the changes that register, remove, pause or resume a node. This class
+ * performs no I/O.
+ */
 final class NodeChanges {
   private final ClusterState state;
   private final StateChange change;
@@ -25,12 +28,16 @@ final class NodeChanges {
     this.change = new StateChange(state).requireNoWrites(StateKeys.NODES);
   }
 
-  /** A node may come back with another address, zone or disk, but not with another id or name. */
+  /**
+   * Registers a node. A known node may return with a different address, zone or incarnation (the
+   * random id of its data directory), but not with a different id or name.
+   */
   StateChange register(NodeSpec node) {
     Names.check(node.getName());
     NodeSpec known = state.nodes().get(node.getId());
     if (known != null && known.getState() == NodeState.NODE_STATE_REMOVED) {
-      // If the node never registered, an empty folder cannot be told from its old one.
+      // If the node never registered, a new data directory cannot be distinguished from its old
+      // one.
       boolean unknownDisk = known.getIncarnation() == 0;
       boolean sameDisk = unknownDisk || known.getIncarnation() == node.getIncarnation();
       if (sameDisk && known.getName().equals(node.getName())) {
@@ -122,7 +129,10 @@ final class NodeChanges {
         "The replica of %s on %s has nowhere to go: %s".formatted(group, node.getName(), why));
   }
 
-  /** Tells the planner that the node will be away for a while. */
+  /**
+   * Marks the node as paused for maintenance, so that its leaderships move away and its replicas
+   * are not replaced.
+   */
   Decision pause(String name) {
     NodeSpec node = find(name);
     if (node.getState() == NodeState.NODE_STATE_DRAINING) {
@@ -138,7 +148,10 @@ final class NodeChanges {
     return new Decision(change, summary, 0, 0, List.of());
   }
 
-  /** Ends the pause or the draining of a node. Replicas that have left do not return at once. */
+  /**
+   * Ends a node's pause or cancels its draining. Replicas that have already moved away do not
+   * return immediately.
+   */
   Decision resume(String name) {
     NodeSpec node = find(name);
     boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;
@@ -150,7 +163,10 @@ final class NodeChanges {
     return new Decision(change, summary.formatted(name), 0, 0, List.of());
   }
 
-  /** Each replica that has yet to leave a draining node needs a target of its own. */
+  /**
+   * Rejects the removal if it would leave too few spare nodes for the removals in progress. Each of
+   * the group's replicas that has yet to leave a draining node needs a distinct destination.
+   */
   private void checkEarlierRemovals(NodeSpec node, GroupSpec group, List<Integer> available) {
     SortedSet<Integer> hosts = state.hostsOf(group.getId());
     List<String> leaving =

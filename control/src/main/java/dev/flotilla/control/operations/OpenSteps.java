@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Says in words what is under way apart from moves of slots, and what holds it up. */
+/**
+ * Describes for operators the topology changes in progress, and what blocks them: groups that are
+ * bootstrapping ({@code FOUNDING}) or being removed, replica moves, and node removals. Slot
+ * migrations are reported separately.
+ */
 final class OpenSteps {
   private OpenSteps() {}
 
@@ -44,6 +48,10 @@ final class OpenSteps {
     return steps;
   }
 
+  /**
+   * Describes a bootstrapping group, and lists the founders (initial voters) that are unreachable
+   * or whose incarnation (data directory id) has changed.
+   */
   private static String founding(ClusterState state, NodeReports reports, GroupSpec spec) {
     String silent =
         spec.getFoundersList().stream()

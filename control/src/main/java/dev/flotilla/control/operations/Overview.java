@@ -21,10 +21,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups and nodes of a cluster, and how far they are from the wanted state. The API serves
- * these records as they are, so their names are fields of it.
+ * The groups and nodes of a cluster, and their progress towards the desired state. The HTTP API
+ * serializes these records directly, so their component names are part of the API.
  *
- * @param sites empty unless the setting {@code sites} is set
+ * @param level the feature level (the cluster-wide version that enables new formats)
+ * @param epoch the version of the slot table
+ * @param sites the data centres, or empty unless the {@code sites} setting is configured
  */
 public record Overview(
     int level,
@@ -35,16 +37,21 @@ public record Overview(
     List<Site> sites,
     List<SiteRoundTrip> roundTrips) {
 
-  /** The answer of a balancer of an earlier release has no sites. */
+  /**
+   * Defaults the site lists to empty, because responses from balancers of earlier releases omit
+   * them.
+   */
   public Overview {
     sites = Objects.requireNonNullElse(sites, List.of());
     roundTrips = Objects.requireNonNullElse(roundTrips, List.of());
   }
 
   /**
-   * @param state {@code founding}, {@code active} or {@code draining}
-   * @param wantedSlots what it owns once all moves are done
-   * @param leader null = unknown
+   * A Raft group.
+   *
+   * @param state {@code founding} (bootstrapping), {@code active} or {@code draining}
+   * @param wantedSlots the number of slots that the group will own once all migrations are done
+   * @param leader the name of the leader's node, or null if unknown
    */
   public record Group(
       int id,
@@ -60,9 +67,12 @@ public record Overview(
       @Nullable String leader) {}
 
   /**
+   * A node.
+   *
    * @param state {@code active}, {@code paused} or {@code draining}
-   * @param groups those that it has a replica of
-   * @param health null in the answer of a balancer of release 0.2
+   * @param answers whether the node responded to the status request
+   * @param groups the groups that have a replica on the node
+   * @param health the node's health, or null in a response from a balancer of release 0.2
    */
   public record Node(
       int id,
@@ -77,12 +87,15 @@ public record Overview(
       @Nullable HealthSummary health) {}
 
   /**
-   * @param done whether the cluster is as it is wanted
-   * @param slotsTotal that had to move after the last change
-   * @param bytesLeft an estimate
-   * @param secondsLeft at the recent rate; 0 = no rate has been measured
-   * @param steps what runs or waits apart from moves of slots, each in a few words
-   * @param longestPauseMicros how long moving slots refused requests at most, since the last change
+   * The progress towards the desired state.
+   *
+   * @param done whether the cluster has reached the desired state
+   * @param slotsTotal the number of slots that had to be migrated after the last change
+   * @param bytesLeft an estimate of the data that remains to be migrated
+   * @param secondsLeft the remaining time at the recent rate, or 0 if no rate has been measured
+   * @param steps short descriptions of the running and waiting work other than slot migrations
+   * @param longestPauseMicros the longest time for which a migration has blocked requests since the
+   *     last change
    */
   public record Progress(
       boolean done,
@@ -95,9 +108,12 @@ public record Overview(
       long longestPauseMicros) {}
 
   /**
+   * A move (slot migration) in progress.
+   *
    * @param phase waiting, copying, committed or aborted
-   * @param trouble why it waits, or why its last attempt failed; empty = neither
-   * @param seconds since it began, failed attempts included
+   * @param trouble why the move is waiting or its last attempt failed, or empty if there is no
+   *     problem
+   * @param seconds the time since the move began, including failed attempts
    */
   public record RunningMove(
       String source,
@@ -108,9 +124,7 @@ public record Overview(
       long bytes,
       long seconds) {}
 
-  /**
-   * @param nowMillis on the wall clock
-   */
+  /** Builds the overview as of the given wall-clock time. */
   public static Overview of(ClusterState state, NodeReports reports, long nowMillis) {
     HealthView health = HealthView.observed(state, reports);
     return new Overview(
@@ -125,7 +139,7 @@ public record Overview(
         SiteRoundTrip.of(state, reports));
   }
 
-  /** The names of the nodes that have no replica. */
+  /** Returns the names of the nodes that have no replica. */
   public List<String> spareNodes() {
     return nodes.stream().filter(node -> node.groups().isEmpty()).map(Node::name).toList();
   }

@@ -9,9 +9,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The slots that are not where they should be.
+ * A summary of the slots that must be migrated to get from one slot table to another.
  *
- * @param bytesIn by group, estimated from the share of its source's slots
+ * @param bytesIn the estimated bytes that each group will receive, assuming that a source group's
+ *     data is spread evenly over its slots
+ * @param groups the groups that send or receive slots
  */
 record PendingSlots(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integer> groups) {
 

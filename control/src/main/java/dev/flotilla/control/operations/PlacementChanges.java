@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Decides on changes of what the planner may do. Pure. */
+/**
+ * Validates and prepares changes to the settings of the planner, the component that places replicas
+ * and leaders. This class performs no I/O.
+ */
 final class PlacementChanges {
   private static final int MAX_SHOWN_CHARS = 40;
 
@@ -25,7 +28,7 @@ final class PlacementChanges {
     this.change = new StateChange(state);
   }
 
-  /** All of the settings, or none. */
+  /** Sets all the given settings, or none if any is invalid. */
   Decision set(Map<String, String> settings) {
     if (settings.isEmpty()) {
       throw RefusedChange.invalid("Name a setting, as in dead-after=5m.");
@@ -74,7 +77,11 @@ final class PlacementChanges {
     }
   }
 
-  /** A node that is being removed needs no site, so that its site can be given up. */
+  /**
+   * Checks that each listed site (a zone that is a data centre) has a node, and that each active
+   * node is in a listed site. Nodes that are being removed are exempt, so that their site can be
+   * decommissioned.
+   */
   private void checkSites(List<String> sites) {
     if (state.level() < Levels.V0_5) {
       throw RefusedChange.conflict(

@@ -16,14 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the planner does, what it waits for, and its settings. The API serves these records as they
- * are, so their names are fields of it.
+ * The steps and settings of the planner, the component that places replicas and leaders. The HTTP
+ * API serializes these records directly, so their component names are part of the API.
  *
- * @param summary of the change that was asked for, in one sentence; empty when there was none
- * @param changed whether that change was stored; false for a dry run, and when it was so already
- * @param pinned the groups whose replicas move only for a repair or a drain
- * @param steps after the change: those that run, then those that start or wait, by urgency
- * @param moreSteps the number of those that were left out
+ * @param summary a one-sentence description of the requested change, or empty if none was requested
+ * @param changed whether the change was stored; false for a dry run, or if nothing needed to change
+ * @param pinned the groups whose replicas move only off dead or draining nodes
+ * @param steps the plan after the change: the running steps, followed by the starting and waiting
+ *     ones in order of urgency
+ * @param moreSteps the number of steps omitted from the list
  */
 public record PlacementReport(
     String summary,
@@ -37,14 +38,16 @@ public record PlacementReport(
   private static final int MAX_STEPS = 1_000;
 
   /**
-   * @param rule as in {@code repair}
+   * One step of the plan.
+   *
+   * @param rule the rule that produced the step, such as {@code repair}
    * @param state {@code running}, {@code starting} or {@code waiting}
-   * @param from a node; null for a change of a group's share
-   * @param to the same, and null while no node is chosen
-   * @param action the step in words
-   * @param reason why it is wanted
-   * @param waitsFor why it may not start; empty unless it waits
-   * @param seconds for which it has been running
+   * @param from the source node, or null if the step changes a group's share of the slots
+   * @param to the destination node, or null if the step has none or none has been chosen yet
+   * @param action a description of the step
+   * @param reason why the step is needed
+   * @param waitsFor why the step cannot start, or empty if it is not waiting
+   * @param seconds how long the step has been running
    */
   public record Step(
       String rule,
@@ -57,12 +60,15 @@ public record PlacementReport(
       String waitsFor,
       long seconds) {}
 
-  /** Without a change. */
+  /** Returns the report for a read-only request. */
   public static PlacementReport of(ClusterState state, NodeReports reports, long nowMillis) {
     return of(state, reports, nowMillis, new ChangeResult("", false, false, 0, 0, 0, List.of()));
   }
 
-  /** The planner remembers nothing, so this is the driver's plan for the same reports. */
+  /**
+   * Builds the report by running the planner locally. The planner is stateless, so the metadata
+   * group's leader computes the same plan from the same node reports.
+   */
   static PlacementReport of(
       ClusterState state, NodeReports reports, long nowMillis, ChangeResult change) {
     Plan plan = Planner.plan(state, reports, HealthView.observed(state, reports), nowMillis);

@@ -14,7 +14,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Decides an operator's changes of the quotas. */
+/**
+ * Validates and prepares an operator's changes to the quotas, each of which limits the bytes stored
+ * under a key prefix. The feature level (the cluster-wide version) determines which options are
+ * available.
+ */
 final class QuotaChanges {
   private static final String REDIS = "redis/";
   private static final Pattern IN_DATABASE_NUMBER = Pattern.compile(REDIS + "[0-9]+");
@@ -48,7 +52,8 @@ final class QuotaChanges {
           "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
               + " processes are upgraded, run flotilla upgrade finalize.");
     }
-    // The counters outlive a change of the quota, but an allowance ends with it.
+    // Replacing a quota keeps its counters, but drops any allowance (extra bytes granted when an
+    // upgrade changed how sizes are counted).
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()
@@ -104,7 +109,7 @@ final class QuotaChanges {
     return decision(true, "The keys under " + name + " have no quota any more.");
   }
 
-  /** Refuses a prefix that no quota can have. */
+  /** Validates the prefix, and returns it quoted for use in messages. */
   private static String nameOf(ByteString prefix) {
     if (!QuotaLimits.isValidPrefix(prefix)) {
       throw RefusedChange.invalid(

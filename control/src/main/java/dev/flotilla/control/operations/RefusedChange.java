@@ -1,14 +1,17 @@
 package dev.flotilla.control.operations;
 
-/** An operation that cannot finish. Nothing was changed. The message is one or two sentences. */
+/**
+ * Thrown if an administrative operation is rejected, in which case nothing has changed. The message
+ * is one or two sentences for the operator.
+ */
 public final class RefusedChange extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   public enum Kind {
-    /** The request is wrong in any cluster. */
+    /** The request is invalid regardless of the cluster's state. */
     INVALID,
     NOT_FOUND,
-    /** The cluster's state forbids it. */
+    /** The request conflicts with the cluster's current state. */
     CONFLICT
   }
 

@@ -3,17 +3,18 @@ package dev.flotilla.control.operations;
 import java.util.List;
 
 /**
- * A site, and what its loss would mean for the cluster as it is now. The API serves this record as
- * it is, so its names are fields of it.
+ * A site (data centre), and the effect that losing it would currently have on the cluster. The HTTP
+ * API serializes this record directly, so its component names are part of the API.
  *
- * @param name empty for the nodes that name no zone
- * @param listed whether the setting {@code sites} has it. The planner puts no replica into others
- * @param answering how many of its nodes do
- * @param leaders how many groups its nodes lead
- * @param survivesLoss whether every group has a majority of working voters outside it
- * @param stoppedByLoss the groups that have not
- * @param majorityOf the groups of whose voters it holds a majority, so that its loss may lose
- *     writes
+ * @param name the site's zone name, or empty for the nodes without a zone
+ * @param listed whether the {@code sites} setting lists the site; replicas are placed automatically
+ *     only in listed sites
+ * @param answering the number of the site's nodes that are reachable
+ * @param leaders the number of groups led by the site's nodes
+ * @param survivesLoss whether every group has a majority of working voters outside the site
+ * @param stoppedByLoss the groups that lack such a majority
+ * @param majorityOf the groups that have a majority of their voters in the site, and so may lose
+ *     writes if it is lost
  */
 public record Site(
     String name,

@@ -11,15 +11,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The shortest round trip that heartbeats between the nodes of two zones have lately taken. The API
- * serves this record as it is.
+ * The shortest recent round-trip time of heartbeats between the nodes of two zones. The HTTP API
+ * serializes this record directly.
  *
- * @param from the first of the two by name
- * @param millis with one decimal
+ * @param from the zone whose name sorts first
+ * @param millis the round-trip time, rounded to one decimal place
  */
 public record SiteRoundTrip(String from, String to, double millis) {
 
-  /** Of each pair of zones that has a link which is not silent. */
+  /** Returns the round-trip time for each pair of zones that has a working heartbeat link. */
   static List<SiteRoundTrip> of(ClusterState state, NodeReports reports) {
     SortedMap<String, SortedMap<String, Integer>> micros = new TreeMap<>();
     reports
@@ -49,7 +49,7 @@ public record SiteRoundTrip(String from, String to, double millis) {
     return state.nodes().getOrDefault(node, NodeSpec.getDefaultInstance()).getZone();
   }
 
-  /** 0 if there is none. */
+  /** Returns the longest of the round-trip times, or 0 if the list is empty. */
   public static long longestNanos(List<SiteRoundTrip> all) {
     return Math.round(1e6 * all.stream().mapToDouble(SiteRoundTrip::millis).max().orElse(0));
   }

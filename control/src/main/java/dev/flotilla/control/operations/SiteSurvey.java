@@ -19,12 +19,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Works out what the loss of each site would mean. Pure. */
+/**
+ * Determines which groups would lose their quorum, or could lose writes, if a site (data centre)
+ * failed. This class performs no I/O.
+ */
 final class SiteSurvey {
   /**
-   * @param working the voters that count towards a majority now
-   * @param campaigning those of them that hear no leader
-   * @param leader 0 = none
+   * The voters of one group, as node ids.
+   *
+   * @param working the voters that currently count towards a majority
+   * @param campaigning the working voters that are candidates, and so have no contact with a leader
+   * @param leader the leader, or 0 if there is none
    */
   private record Voters(
       String group,
@@ -44,7 +49,10 @@ final class SiteSurvey {
     this.listed = listed;
   }
 
-  /** The listed sites in their order, and then other zones. Empty without the setting. */
+  /**
+   * Returns the sites in the order of the {@code sites} setting, followed by any other zones. The
+   * list is empty if that setting is unset.
+   */
   static List<Site> of(ClusterState state, NodeReports reports) {
     List<String> listed = PlacementSettings.of(state.placement()).sites();
     return listed.isEmpty() ? List.of() : new SiteSurvey(state, reports, listed).sites();
@@ -87,7 +95,7 @@ final class SiteSurvey {
       GroupSpec spec = state.specs().getOrDefault(group, GroupSpec.getDefaultInstance());
       if (spec.getState() != GroupState.GROUP_STATE_FOUNDING) {
         ReplicaStatus leader = leaders.getOrDefault(group, ReplicaStatus.getDefaultInstance());
-        // The leader knows of a change before meta does.
+        // The leader learns of a membership change before the metadata group does.
         List<Integer> all =
             leader.getMembershipSettled()
                 ? leader.getVotersList()
@@ -111,7 +119,8 @@ final class SiteSurvey {
     List<String> stopped = new ArrayList<>();
     List<String> majorities = new ArrayList<>();
     for (Voters voters : groups) {
-      // A voter may answer us, and yet be cut off from a leader that would outlive the site.
+      // A voter may be reachable from here, yet partitioned from a leader that would survive the
+      // site's loss.
       boolean leaderIsLeft = voters.leader != 0 && !nodes.contains(voters.leader);
       long left =
           voters.all.stream()

@@ -10,17 +10,28 @@ import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import java.util.Optional;
 
-/** Why a step may not start. Each brake is one check, which gives its reason when it holds. */
+/**
+ * The safety checks that can delay a placement step, such as a replica move or a leadership
+ * transfer. Each {@code check} method returns the reason why the step must wait, or empty if it may
+ * start. Some checks apply only if the cluster is configured with sites (data centres in order of
+ * preference).
+ */
 final class Brakes {
-  /** Even an operator's order leaves this much of a disk free. */
+  /** The disk space that must remain free, even for a step that an operator requested. */
   static final long DISK_MARGIN_BYTES = 128L << 20;
 
-  /** Without {@code max-replicas}, a node takes one replica for each of these of its heap. */
+  /**
+   * The heap size per replica from which a node's replica limit is derived if {@code max-replicas}
+   * is unset.
+   */
   private static final long HEAP_BYTES_PER_REPLICA = 2L << 20;
 
   private static final long SLOW_FSYNC_MICROS = 100_000;
 
-  /** Longer than a node takes to stop after it has handed its leaderships on. */
+  /**
+   * The pause after a leadership transfer. It exceeds the time that a node takes to shut down after
+   * handing over its leaderships.
+   */
   private static final long TRANSFER_PAUSE_MILLIS = 10_000;
 
   private static final Optional<String> FREE = Optional.empty();
@@ -52,18 +63,22 @@ final class Brakes {
     return Optional.of(reason.formatted(values));
   }
 
-  // The whole cluster.
+  // ---- cluster-wide checks ----
 
-  /** Holds every step that no operator has ordered. */
+  /** Returns why automatic steps, which no operator has requested, must wait. */
   Optional<String> automatic() {
     return automatic;
   }
 
-  /** Holds even the steps that are meant for a time in which a whole site is silent. */
+  /**
+   * Returns why automatic placement is disabled. This blocks even the steps that are meant to run
+   * while a whole site is unreachable.
+   */
   Optional<String> switchedOff() {
     return switchedOff;
   }
 
+  /** Checks that the feature level (the cluster-wide version) supports automatic placement. */
   private Optional<String> level() {
     return draft.state.level() < Levels.V0_3
         ? holds("the cluster can still go back to 0.2; run flotilla upgrade finalize")
@@ -75,8 +90,9 @@ final class Brakes {
   }
 
   /**
-   * So many failures at once are more likely one of the network. A node that is expected to be
-   * away, or has been replaced, is no such sign.
+   * Blocks steps while more than a third of the nodes are unreachable, which more likely indicates
+   * a network failure. Nodes that are expected to be down, or that have been replaced, do not
+   * count.
    */
   private Optional<String> manySuspect() {
     List<DraftNode> expected =
@@ -92,7 +108,7 @@ final class Brakes {
     return node.isLeaving() || isInMaintenance(node) || node.groups.isEmpty();
   }
 
-  /** Holds every step that the cluster can do without for now. */
+  /** Returns why steps that are not urgent must wait. */
   Optional<String> optional() {
     return automatic.or(this::restart);
   }
@@ -104,7 +120,10 @@ final class Brakes {
         .map(node -> node.name + " is being restarted");
   }
 
-  /** A new node would otherwise be busy with its share while a drain needs it. */
+  /**
+   * Gives repairs and drains priority. Otherwise rebalancing could keep a new node busy while a
+   * drain needs it.
+   */
   Optional<String> urgentFirst() {
     return draft.urgentMoves > 0 ? holds("repairs and drains go first") : FREE;
   }
@@ -115,14 +134,20 @@ final class Brakes {
         : FREE;
   }
 
-  /** A replica that moves may take its leadership away. */
+  /**
+   * Blocks leader balancing while replicas are moving, because moving a replica may also move a
+   * leadership.
+   */
   Optional<String> replicasFirst() {
     return draft.urgentMoves + draft.otherMoves + draft.queuedMoves > 0
         ? holds("replicas move first")
         : FREE;
   }
 
-  /** The leaders cannot be counted while some are changing. */
+  /**
+   * Blocks leader balancing while a group is changing its leader, because the leader counts are
+   * then unreliable.
+   */
   Optional<String> leadersAreKnown() {
     for (DraftGroup group : draft.groups) {
       boolean hasMajority =
@@ -135,7 +160,10 @@ final class Brakes {
     return FREE;
   }
 
-  /** A new driver would begin the wait for a silent node again. */
+  /**
+   * Keeps the metadata group's leader in place while it is waiting to declare a node dead, because
+   * a new leader would restart that timeout.
+   */
   Optional<String> driverStays(DraftGroup group) {
     return !group.name.equals(GroupView.META)
         ? FREE
@@ -145,7 +173,10 @@ final class Brakes {
             .map(node -> "the leader of meta is waiting for " + node.name);
   }
 
-  /** Moving slots adds writes to every node's log. */
+  /**
+   * Blocks slot migration while a node is unhealthy or slow, because migration adds writes to every
+   * node's log.
+   */
   Optional<String> slowCommits() {
     return draft.nodes().stream()
         .filter(node -> !node.groups.isEmpty())
@@ -158,27 +189,37 @@ final class Brakes {
     return node.status.getFsyncP99Micros() > SLOW_FSYNC_MICROS;
   }
 
-  // A node.
+  // ---- node checks ----
 
   static boolean isInMaintenance(DraftNode node) {
     return node.spec.getPaused() || node.restarts;
   }
 
-  /** Balancing gives such a node nothing, also before it counts as degraded. */
+  /**
+   * Returns whether balancing must assign nothing to the node, which applies even before it is
+   * marked as degraded.
+   */
   static boolean isSick(DraftNode node) {
     return !node.health.isHealthy();
   }
 
-  /** Without it a live voter could be replaced by a silent one. */
+  /**
+   * Returns whether the destination is reachable, so that a live voter is never replaced by an
+   * unreachable one.
+   */
   static boolean keepsLiveVoters(DraftNode target) {
     return target.answers;
   }
 
+  /**
+   * Returns whether both nodes are in the same node set, a configured pool within which replicas
+   * are moved.
+   */
   static boolean staysInSet(DraftNode from, DraftNode to) {
     return from.spec.getSet().equals(to.spec.getSet());
   }
 
-  /** Why the node cannot take a replica of this size for good. */
+  /** Checks that the node has the long-term capacity for another replica of the given size. */
   Optional<String> capacity(DraftNode node, long bytes) {
     return diskMargin(node, bytes).or(() -> diskLimit(node, bytes)).or(() -> replicaLimit(node));
   }
@@ -216,7 +257,7 @@ final class Brakes {
     return incoming != null ? holds("%s is receiving %s", node.name, incoming.name) : FREE;
   }
 
-  /** A node that has just started is slow, and may be about to fail again. */
+  /** Blocks steps to a node that has just started, because it is still slow and may fail again. */
   Optional<String> uptime(DraftNode node) {
     long leftMillis = minUptimeMillis - node.status.getUptimeMillis();
     return leftMillis > 0
@@ -224,7 +265,10 @@ final class Brakes {
         : FREE;
   }
 
-  /** With sites, the same holds for a node that was cut off: its link may break again. */
+  /**
+   * Checks the node's uptime. With sites, the same delay also applies after a node was unreachable,
+   * because its link may fail again.
+   */
   Optional<String> steady(DraftNode node) {
     HealthMark mark = node.health.mark();
     long leftMillis = 0;
@@ -238,18 +282,24 @@ final class Brakes {
         : uptime(node);
   }
 
-  /** Steps that wait were counted as done, so the one after them must be worth it by itself. */
+  /**
+   * Checks that the move improves the balance even without the waiting steps, which the plan counts
+   * as done.
+   */
   static Optional<String> spreadShrinks(DraftNode from, DraftNode to) {
     return from.replicas - to.replicas < 2 ? holds("earlier steps go first") : FREE;
   }
 
-  // A group.
+  // ---- group checks ----
 
   static Optional<String> oneChangePerGroup(DraftGroup group) {
     return group.movesReplica ? holds("another replica of %s moves first", group.name) : FREE;
   }
 
-  /** Whether the leader has the voters that the plan is made for, and can change them. */
+  /**
+   * Checks that the group's leader has the voters that the plan assumes, and can start a membership
+   * change.
+   */
   static Optional<String> settled(DraftGroup group) {
     ReplicaStatus leader = group.report;
     if (leader == null) {
@@ -263,12 +313,15 @@ final class Brakes {
         : holds("the members of %s are changing", group.name);
   }
 
-  /** The brakes of a group that may hold for any length of time. */
+  /** Combines the group checks that may block a step indefinitely. */
   static Optional<String> undisturbed(DraftGroup group) {
     return settled(group).or(() -> complete(group)).or(() -> operatorAtWork(group));
   }
 
-  /** A group with a voter missing has no reserve for a step that it can do without. */
+  /**
+   * Checks that all members are working voters. A group with a missing voter has no redundancy to
+   * spare for an optional step.
+   */
   static Optional<String> complete(DraftGroup group) {
     if (!group.learners.isEmpty()) {
       return holds("%s is a learner of %s", group.learners.getFirst().name, group.name);
@@ -285,7 +338,10 @@ final class Brakes {
         && (replica.getRole() == Role.ROLE_LEADER || replica.getRole() == Role.ROLE_FOLLOWER);
   }
 
-  /** An operator who has started a node with {@code --join} is about to change the members. */
+  /**
+   * Blocks steps while a node started with {@code --join} waits to be added, because an operator is
+   * about to change the membership.
+   */
   static Optional<String> operatorAtWork(DraftGroup group) {
     return group.replicas.values().stream()
             .anyMatch(
@@ -300,9 +356,12 @@ final class Brakes {
         : FREE;
   }
 
-  /** It follows every change of members, by the planner or by an operator. */
+  /**
+   * Enforces the cooldown after every membership change, whether automatic or made by an operator.
+   */
   Optional<String> membersCooldown(DraftGroup group) {
     var layout = draft.state.groups().get(group.id);
+    // A membership change that has no recorded timestamp yet counts as having just happened.
     boolean unseen =
         layout != null && layout.getMembers().getIndex() != group.spec.getMembersIndex();
     long changedMillis = unseen ? nowMillis : group.spec.getMembersChangedAtMillis();
@@ -311,7 +370,10 @@ final class Brakes {
         : FREE;
   }
 
-  /** It follows every transfer. A leader that an election has chosen may move at once. */
+  /**
+   * Enforces the cooldown after a leadership transfer. A leader chosen by a regular election may
+   * move immediately.
+   */
   Optional<String> leaderCooldown(DraftGroup group) {
     return cooldown("the leadership of " + group.name + " was transferred", sinceTransfer(group));
   }
@@ -325,8 +387,9 @@ final class Brakes {
   }
 
   /**
-   * Takes the place of the cooldown for {@code prefer}. A node that is stopping must not get its
-   * leaderships back, and transfers that fail must leave the group time to serve.
+   * Enforces the short pause that replaces the cooldown for transfers to a preferred site. A node
+   * that is shutting down must not get its leaderships back, and failing transfers must leave the
+   * group time to serve requests.
    */
   Optional<String> transferPause(DraftGroup group, DraftNode to) {
     ReplicaStatus target = group.replicas.get(to.id);
@@ -339,14 +402,20 @@ final class Brakes {
         : FREE;
   }
 
-  /** Without sites, this asks only for the node's uptime. */
+  /**
+   * Checks that the node is ready to lead the group. Without sites, only the node's uptime is
+   * checked.
+   */
   Optional<String> readyToLead(DraftGroup group, DraftNode node) {
     return draft.sites.applies()
         ? steady(node).or(() -> deposed(group, node)).or(() -> behind(group, node))
         : steady(node);
   }
 
-  /** A link that fails for a second at a time causes elections, but no silence that is marked. */
+  /**
+   * Blocks a transfer to a node that recently lost the leadership involuntarily. A link that fails
+   * for a second at a time causes elections without the node being marked as unreachable.
+   */
   private Optional<String> deposed(DraftGroup group, DraftNode node) {
     ReplicaStatus replica = group.replicas.get(node.id);
     long leftMillis =
@@ -360,8 +429,8 @@ final class Brakes {
   }
 
   /**
-   * A distant voter may catch up from the log for minutes, and a transfer to it would hold the
-   * group's writes in vain. One that keeps up has at least been sent what is committed.
+   * Checks that the voter has at least been sent the committed entries. A distant voter may need
+   * minutes to catch up, and a transfer to it would block the group's writes without succeeding.
    */
   private static Optional<String> behind(DraftGroup group, DraftNode node) {
     ReplicaStatus leader = group.report;
@@ -373,7 +442,10 @@ final class Brakes {
     return isBehind ? holds("%s is catching up with %s", node.name, group.name) : FREE;
   }
 
-  /** Bytes come and go, so they must stay uneven for a while. */
+  /**
+   * Checks that the group's data size has been unbalanced for a whole cooldown, because sizes
+   * fluctuate.
+   */
   Optional<String> staysUneven(DraftGroup group) {
     long sinceMillis = group.spec.getUnevenSinceMillis();
     return cooldown("this was first seen", sinceMillis == 0 ? 0 : since(sinceMillis));
@@ -385,14 +457,17 @@ final class Brakes {
         : FREE;
   }
 
-  /** A driver whose clock was far ahead must not hold a group for that long. */
+  /**
+   * Returns the absolute distance from a timestamp to now, so that a timestamp from a clock that
+   * was far ahead does not block a group until then.
+   */
   long since(long wallMillis) {
     return Math.abs(nowMillis - wallMillis);
   }
 
   /**
-   * Whether a transfer to the voter would succeed, and stay: a node with a full disk hands its
-   * leaderships on by itself.
+   * Returns whether a leadership transfer to the voter would succeed and last. For example, a node
+   * with a full disk would hand the leadership off again.
    */
   static boolean canLead(DraftGroup group, DraftNode node) {
     ReplicaStatus leader = group.report;
@@ -413,7 +488,7 @@ final class Brakes {
     return false;
   }
 
-  /** As in {@code 40 s} and {@code 9 min}, rounded up. */
+  /** Formats a duration, rounded up, such as {@code 40 s} or {@code 9 min}. */
   static String words(long millis) {
     long seconds = Math.ceilDiv(millis, 1_000);
     return seconds < 120 ? seconds + " s" : Math.ceilDiv(seconds, 60) + " min";

@@ -4,21 +4,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how many of a group's voters share a zone or a machine. 0 means that the group survives
- * the loss of any zone, and has one voter per machine. Zones count before machines.
+ * Computes an anti-affinity penalty for a group whose voters share zones or machines. A penalty of
+ * 0 means that the group survives the loss of any zone and has one voter per machine. Shared zones
+ * weigh more than shared machines.
  *
- * <p>With sites, a majority in one of them counts most, so 2 + 2 voters are better than 3 + 1. Each
- * of the first two sites that has no voter counts between zones and machines.
+ * <p>If the zones are configured as sites (data centres in order of preference), a majority in one
+ * site weighs most, so 2 + 2 voters are better than 3 + 1. Each of the first two sites that has no
+ * voter adds a penalty between that of a zone and that of a machine.
  */
 final class Crowding {
-  /** More than the voters of any group. */
+  /**
+   * The ratio between successive weights. It exceeds the number of voters in any group, so
+   * penalties compare lexicographically.
+   */
   private static final int STEP = 1 << 7;
 
   private static final int PER_EMPTY_SITE = STEP;
   private static final int PER_ZONE = STEP * PER_EMPTY_SITE;
   private static final int PER_MAJORITY = STEP * PER_ZONE;
 
-  /** Leaders are in the first site, or in the second while that is away. */
+  /**
+   * The number of sites that should have a voter. Leaders run in the first site, or in the second
+   * while the first is down.
+   */
   private static final int LEADING_SITES = 2;
 
   private final boolean hasSites;
@@ -31,7 +39,7 @@ final class Crowding {
     return after(voters, null, null);
   }
 
-  /** The measure without the voter {@code from}, and with the voter {@code to}. */
+  /** Returns the penalty after the voter {@code from} is replaced by {@code to}. */
   int after(List<DraftNode> voters, @Nullable DraftNode from, @Nullable DraftNode to) {
     int size = voters.size() + (to == null ? 0 : 1) - (voters.contains(from) ? 1 : 0);
     int crowding = to == null ? 0 : added(voters, voters.size(), from, to, size);
@@ -50,7 +58,7 @@ final class Crowding {
     return voters.stream().anyMatch(voter -> voter.rank == rank && !voter.equals(without));
   }
 
-  /** What the node adds to the measure of the first voters. */
+  /** Returns the penalty that the node adds to the first {@code first} voters. */
   private int added(
       List<DraftNode> voters, int first, @Nullable DraftNode without, DraftNode node, int size) {
     int inZone = 0;
@@ -67,24 +75,24 @@ final class Crowding {
         + Math.min(1, onMachine);
   }
 
-  /** The most voters that are no majority, but at least one. */
+  /** Returns the largest number of voters that is not a majority, but at least one. */
   private static int half(int voters) {
     return Math.max(1, voters / 2);
   }
 
-  /** The most voters whose loss a group survives, but at least one. */
+  /** Returns the largest number of voters whose loss a group survives, but at least one. */
   private static int perZone(int voters) {
     return Math.max(1, (voters - 1) / 2);
   }
 
-  /** No group of this size does better in a cluster with so many zones and machines. */
+  /** Returns a lower bound on the penalty for the given numbers of voters, zones and machines. */
   int least(int voters, int zones, int machines) {
     return (hasSites ? Math.max(0, voters - zones * half(voters)) * PER_MAJORITY : 0)
         + Math.max(0, voters - zones * perZone(voters)) * PER_ZONE
         + Math.max(0, voters - machines);
   }
 
-  /** In words, the worst fault that a move of a voter lessens. */
+  /** Describes the most severe violation that moving a voter reduces. */
   static String fault(String group, DraftNode from, DraftNode to, int before, int after) {
     String zone = from.spec.getZone();
     if (before / PER_MAJORITY != after / PER_MAJORITY) {

@@ -22,9 +22,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as it will be once the running steps, and those planned so far, are done. */
+/**
+ * The working model from which replica and leader placement is planned. A draft shows the cluster
+ * as it will be once the running steps, and those planned so far, are done.
+ */
 final class Draft {
-  /** A rule that only improves the placement looks this many steps ahead. */
+  /** The maximum number of steps that a rule plans ahead if it only optimizes the placement. */
   static final int HORIZON = 256;
 
   final ClusterState state;
@@ -33,17 +36,19 @@ final class Draft {
   final List<PlanStep> running = new ArrayList<>();
   final List<PlanStep> steps = new ArrayList<>();
 
-  /** {@code meta} first, because no step of another group can be taken without it. */
+  /**
+   * The groups, with the metadata group first, because the steps of all other groups depend on it.
+   */
   final List<DraftGroup> groups = new ArrayList<>();
 
   private final SortedMap<Integer, DraftNode> nodes = new TreeMap<>();
 
-  /** Of the moves of replicas that run or start. */
+  /** The number of running or starting replica moves that are urgent (repairs and drains). */
   int urgentMoves;
 
   int otherMoves;
 
-  /** Of those that wait only for their turn, or for time to pass. */
+  /** The number of replica moves that are waiting only for other moves or for a delay to expire. */
   int queuedMoves;
 
   Draft(ClusterState state, NodeReports reports, HealthView health) {
@@ -79,7 +84,7 @@ final class Draft {
         .forEach((id, address) -> {
           NodeSpec spec = state.nodes().get(id);
           if (spec == null) {
-            // A member that has not run since the cluster began to record its nodes.
+            // The member has not run since the upgrade that introduced node registration.
             spec =
                 NodeSpec.newBuilder()
                     .setId(id)
@@ -139,12 +144,15 @@ final class Draft {
     }
   }
 
-  /** Ascending by id. */
+  /** Returns the nodes, sorted by id. */
   Collection<DraftNode> nodes() {
     return nodes.values();
   }
 
-  /** The voters that the group's leader has now, whatever steps run or are planned. */
+  /**
+   * Returns the voters that the group's leader currently reports, ignoring running and planned
+   * steps.
+   */
   List<DraftNode> presentVoters(DraftGroup group) {
     return group.report == null
         ? List.of()
@@ -153,7 +161,10 @@ final class Draft {
             .toList();
   }
 
-  /** Plans a step, which starts unless a brake holds it. Later steps take it as done either way. */
+  /**
+   * Plans a step, which starts unless {@code brake} is present. Later steps treat it as done either
+   * way.
+   */
   void add(
       PlacementRule rule,
       DraftGroup group,
@@ -169,7 +180,7 @@ final class Draft {
     count(step, group, from, to);
   }
 
-  /** Notes a step that has no target yet. It changes nothing for later steps. */
+  /** Records a step that has no destination yet, without applying it to the model. */
   void addBlocked(PlacementRule rule, DraftGroup group, DraftNode from, String reason, String why) {
     steps.add(PlanStep.of(rule, group.id, from.id, 0, reason, Optional.of(why)));
   }
@@ -182,7 +193,8 @@ final class Draft {
       return;
     }
     group.movesReplica = true;
-    // Of a running move, the members in meta may show the arrival, the departure or both.
+    // During a move, the stored membership may already show the new replica's addition, the old
+    // one's removal, or both.
     boolean leaves = from != null && (group.voters.remove(from) || group.learners.remove(from));
     if (from != null && leaves) {
       from.groups.remove(group);

@@ -9,33 +9,36 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A group in a {@link Draft}. */
+/**
+ * A Raft group in a {@link Draft}, the model of the cluster from which replica and leader placement
+ * is planned.
+ */
 final class DraftGroup {
   final int id;
   final String name;
   final GroupSpec spec;
 
-  /** Once all steps so far are done. */
+  /** The voters after all steps planned so far. */
   final List<DraftNode> voters = new ArrayList<>();
 
   final List<DraftNode> learners = new ArrayList<>();
 
-  /** Once all steps so far are done; null = it has none. */
+  /** The leader after all steps planned so far, or null if there is none. */
   @Nullable DraftNode leader;
 
-  /** What the nodes that answer report of it, by node. */
+  /** The status of the replicas on reachable nodes, by node id. */
   final SortedMap<Integer, ReplicaStatus> replicas = new TreeMap<>();
 
-  /** The report of the leader in the highest term. */
+  /** The status of the leader with the highest term, or null if no leader responded. */
   @Nullable ReplicaStatus report;
 
-  /** Of its keys and values. */
+  /** The total size of the group's keys and values. */
   long bytes;
 
-  /** Whether a step moves one of its replicas, be it running, starting or waiting. */
+  /** Whether a running, starting or waiting step moves one of the group's replicas. */
   boolean movesReplica;
 
-  /** The same for its leadership. */
+  /** Whether a running, starting or waiting step transfers the group's leadership. */
   boolean movesLeader;
 
   DraftGroup(GroupSpec spec) {

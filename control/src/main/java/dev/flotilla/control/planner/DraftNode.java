@@ -8,41 +8,50 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A node in a {@link Draft}. */
+/**
+ * A node in a {@link Draft}, the model of the cluster from which replica and leader placement is
+ * planned.
+ */
 final class DraftNode {
   final int id;
   final String name;
   final NodeSpec spec;
   final NodeHealth health;
 
-  /** All fields are 0 or empty unless it {@link #answers}. */
+  /** The node's status. All fields are 0 or empty unless {@link #answers} is true. */
   final NodeStatus status;
 
   final boolean answers;
 
-  /** Equal numbers are one zone, and 0 is a node that names none. */
+  /** A number that identifies the node's zone, or 0 if the node has no zone. */
   final int zone;
 
   final int machine;
 
-  /** Of its site in the order of preference, from 0. Without sites it is 0 for all nodes. */
+  /**
+   * The position of the node's site (data centre) in the order of preference, starting at 0. All
+   * nodes have rank 0 if no sites are configured.
+   */
   final int rank;
 
-  /** Those that it has a replica of, once all steps so far are done. */
+  /** The groups that have a replica on the node after all steps planned so far. */
   final List<DraftGroup> groups = new ArrayList<>();
 
-  /** Those that it leads, once all steps so far are done. */
+  /** The groups that the node leads after all steps planned so far. */
   final List<DraftGroup> led = new ArrayList<>();
 
-  /** Its replicas once the steps that run or start are done, without those that wait. */
+  /** The number of replicas after the running and starting steps, ignoring waiting steps. */
   int replicas;
 
   long arrivingBytes;
 
-  /** Whether a rolling restart has taken it. */
+  /** Whether a rolling restart is currently restarting the node. */
   boolean restarts;
 
-  /** The group of which it receives a snapshot, by a step that runs or starts. */
+  /**
+   * The group whose snapshot the node receives in a running or starting step, or null if there is
+   * none.
+   */
   @Nullable DraftGroup receives;
 
   DraftNode(
@@ -63,12 +72,18 @@ final class DraftNode {
     this.rank = rank;
   }
 
-  /** A removed node still has replicas after {@code flotilla recover}. */
+  /**
+   * Returns whether the node is draining or removed. A removed node can still have replicas after
+   * {@code flotilla recover}.
+   */
   boolean isLeaving() {
     return spec.getState() != NodeState.NODE_STATE_ACTIVE;
   }
 
-  /** Whether it stays, is not in maintenance, and runs on the disk that it has registered. */
+  /**
+   * Returns whether the node is active, is not in maintenance, and still has the incarnation (the
+   * random id of its data directory) that it registered.
+   */
   boolean takesReplicas() {
     return !isLeaving()
         && !Brakes.isInMaintenance(this)
@@ -76,7 +91,7 @@ final class DraftNode {
         && (!answers || status.getIncarnation() == spec.getIncarnation());
   }
 
-  /** Whether balancing may give it more. */
+  /** Returns whether balancing may assign more replicas or leaderships to the node. */
   boolean isFit() {
     return answers && takesReplicas() && !Brakes.isSick(this);
   }

@@ -15,11 +15,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Moves leaderships off nodes that should have none and into the preferred site, and evens them out
- * within a site.
+ * Plans leadership transfers: off degraded and paused nodes, into the preferred site (data centre),
+ * and between the nodes of a site to balance their leader counts. Transfers are added to a {@link
+ * Draft}, a model of the cluster in which planned steps count as done.
  */
 final class LeaderRules {
-  /** A group serves nothing during its transfer, so balancing starts few at once. */
+  /**
+   * The limit on concurrent transfers, which is low because a group serves no requests during its
+   * transfer.
+   */
   private static final int MAX_TRANSFERS = 32;
 
   private final Draft draft;
@@ -35,11 +39,15 @@ final class LeaderRules {
     this.brakes = brakes;
   }
 
-  /** Clients wait for this, so no cooldown, uptime or move of a replica holds it back. */
+  /**
+   * Moves leaders off degraded and paused nodes. Clients are affected until this is done, so
+   * cooldowns, minimum uptimes and replica moves do not delay it.
+   */
   void evacuate() {
     for (DraftNode node : draft.nodes()) {
       if (node.health.isDegraded() || node.spec.getPaused()) {
-        // meta goes last, because its driver ends with the transfer.
+        // The metadata group goes last, because its transfer stops the control loop that executes
+        // this plan.
         for (DraftGroup group : List.copyOf(node.led).reversed()) {
           if (!group.movesLeader) {
             evacuate(group, node);
@@ -59,7 +67,8 @@ final class LeaderRules {
             .filter(node -> Brakes.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
-      // Held here, the step would keep the rule prefer from making it.
+      // A transfer to a more preferred site gets the weaker check. If it were blocked here, the
+      // PREFER rule could not plan it either.
       Optional<String> brake =
           target.get().rank < from.rank ? brakes.switchedOff() : brakes.automatic();
       draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, brake);
@@ -78,13 +87,14 @@ final class LeaderRules {
   }
 
   /**
-   * This is needed most after the loss of a site, so missing voters, moves of replicas, cooldowns
-   * and many silent nodes do not hold it back.
+   * Moves leaders to more preferred sites. This matters most after the loss of a site, so missing
+   * voters, replica moves, cooldowns and large numbers of unreachable nodes do not delay it.
    */
   void prefer() {
     long transfers = draft.groups.stream().filter(group -> group.spec.hasLeaderMove()).count();
     int limit = draft.steps.size() + Draft.HORIZON;
-    // meta goes last, because its driver ends with the transfer.
+    // The metadata group goes last, because its transfer stops the control loop that executes this
+    // plan.
     for (DraftGroup group : draft.groups.reversed()) {
       DraftNode from = group.leader;
       if (from != null && from.rank > 0 && !group.movesLeader && draft.steps.size() < limit) {
@@ -93,7 +103,9 @@ final class LeaderRules {
     }
   }
 
-  /** Returns whether a transfer is planned. */
+  /**
+   * Plans the group's transfer to a more preferred site if possible, and returns whether it did.
+   */
   private boolean prefer(DraftGroup group, DraftNode from, boolean hasTurn) {
     DraftNode to =
         draft.presentVoters(group).stream()
@@ -108,7 +120,8 @@ final class LeaderRules {
     Optional<String> notYet =
         brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to));
     if (notYet.isPresent()) {
-      // Counted as done, it would keep the site that leads meanwhile from being balanced.
+      // Do not count the transfer as done, or the site that leads in the meantime could not be
+      // balanced.
       draft.addBlocked(PlacementRule.PREFER, group, from, reason, notYet.get());
       return false;
     }
@@ -120,13 +133,14 @@ final class LeaderRules {
     return true;
   }
 
-  /** One transfer of a chain. */
+  /** One leadership transfer in a chain of transfers. */
   private record Hop(DraftGroup group, DraftNode from, DraftNode to) {}
 
   /**
-   * A node that leads too many groups may share none with the node that leads too few. A chain of
-   * transfers through other nodes then evens them out. When no chain is left, no placement of the
-   * leaders is more even (Harvey et al., semi-matchings for bipartite graphs).
+   * Balances the leader counts. A node that leads too many groups may share no group with a node
+   * that leads too few, so leaderships are shifted along a chain of transfers through other nodes.
+   * When no such chain remains, the assignment is optimal (Harvey et al., "Semi-matchings for
+   * bipartite graphs and load balancing").
    */
   void balance(boolean colocatesLeaders) {
     Optional<String> forAll =
@@ -197,7 +211,7 @@ final class LeaderRules {
     Comparator<DraftNode> busiestLast =
         Comparator.comparingInt((DraftNode node) -> node.led.size())
             .thenComparingInt(node -> -node.id);
-    // No chain leads from these to a node with fewer, so later searches skip them.
+    // The nodes from which no chain reaches a less loaded node. Later searches skip them.
     Set<Integer> exhausted = new TreeSet<>();
     int limit = draft.steps.size() + MAX_TRANSFERS;
     sources.sort(busiestLast);
@@ -214,7 +228,10 @@ final class LeaderRules {
     }
   }
 
-  /** To a node that leads at least two groups fewer; empty when there is none. */
+  /**
+   * Finds the shortest chain to a node that leads at least two fewer groups, by breadth-first
+   * search. Returns an empty list if there is none.
+   */
   private List<Hop> shortestChain(
       DraftNode source, Predicate<Hop> allowed, Set<Integer> exhausted) {
     Map<Integer, Hop> reachedBy = new TreeMap<>();
@@ -222,7 +239,8 @@ final class LeaderRules {
     while (!queue.isEmpty()) {
       DraftNode from = queue.remove();
       Hop best = null;
-      // meta comes first in the list and last here: its transfer starts another driver.
+      // Reversing tries the metadata group last, because its transfer restarts the control loop on
+      // another node.
       for (DraftGroup group : from.led.reversed()) {
         for (DraftNode to : group.voters) {
           Hop hop = new Hop(group, from, to);
@@ -272,7 +290,10 @@ final class LeaderRules {
         .or(() -> brakes.driverStays(hop.group));
   }
 
-  /** A part of a chain gains nothing, so its transfers start or wait together. */
+  /**
+   * Plans a chain's transfers so that they start or wait together, because a partial chain does not
+   * improve the balance.
+   */
   private void add(List<Hop> chain, Optional<String> forAll) {
     DraftNode first = chain.getFirst().from;
     DraftNode last = chain.getLast().to;
@@ -287,7 +308,10 @@ final class LeaderRules {
         hop -> draft.add(PlacementRule.LEADERS, hop.group, hop.from, hop.to, reason, brake));
   }
 
-  /** Transfers that wait were counted as done. */
+  /**
+   * Blocks a chain while earlier transfers are waiting, because the chain was planned as if they
+   * were done.
+   */
   private Optional<String> earlierTransfers() {
     return draft.steps.stream()
         .filter(step -> step.rule().movesLeader() && step.waits() && step.to() != 0)

@@ -10,9 +10,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** Tells an operator's command which nodes the planner would choose for new replicas. */
+/**
+ * Selects nodes for new replicas on behalf of administrative commands, using the same rules as
+ * automatic placement.
+ */
 public final class NodeChoice {
-  /** A replica is placed only where the disk then keeps this much free. */
+  /** The disk space that must remain free after a replica is placed. */
   public static final long DISK_MARGIN_BYTES = Brakes.DISK_MARGIN_BYTES;
 
   private final Draft draft;
@@ -27,7 +30,7 @@ public final class NodeChoice {
     return !node.getDiskFull() && node.getDiskUsableBytes() - bytes >= DISK_MARGIN_BYTES;
   }
 
-  /** The ids of the nodes that could take a replica now. */
+  /** Returns the ids of the nodes that can currently accept a replica. */
   public List<Integer> available() {
     return draft.nodes().stream()
         .filter(node -> node.answers && node.takesReplicas() && draft.sites.admits(node))
@@ -36,8 +39,9 @@ public final class NodeChoice {
   }
 
   /**
-   * The best node for one more replica of a group. The replica counts for later choices. The caller
-   * checks the complete group against {@link SiteRule}.
+   * Selects the best node for an additional replica of a group, and counts that replica in later
+   * selections. The caller must check with {@link SiteRule} that no site (data centre) holds a
+   * majority of the complete group.
    *
    * @param others the nodes of the group's other replicas
    */
@@ -45,7 +49,10 @@ public final class NodeChoice {
     return instead(0, others, bytes);
   }
 
-  /** The same for a replica that leaves the node {@code from}. It gives no site a majority. */
+  /**
+   * Selects the best node for a replica that leaves the node {@code from}, without giving any site
+   * a majority of the voters. The replica is counted in later selections.
+   */
   public Optional<NodeSpec> instead(int from, Collection<Integer> others, long bytes) {
     Optional<DraftNode> best =
         targets.ordered(members(from, others), List.of(), node(from).orElse(null), bytes);
@@ -56,7 +63,10 @@ public final class NodeChoice {
     return best.map(node -> node.spec);
   }
 
-  /** Why {@link #instead} finds no node, if the rule of sites is the reason. */
+  /**
+   * Explains why {@link #instead} finds no node, if the reason is that every candidate would give
+   * its site a majority.
+   */
   public Optional<String> keptFromMajority(String group, int from, Collection<Integer> others) {
     return node(from).flatMap(node -> targets.keptFromMajority(group, members(from, others), node));
   }

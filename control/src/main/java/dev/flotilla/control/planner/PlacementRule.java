@@ -3,30 +3,41 @@ package dev.flotilla.control.planner;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Why a step is taken, the most urgent first. The names are stored, and are labels of metrics. */
+/**
+ * The rules that produce replica and leader placement steps, most urgent first. The names are
+ * persisted and are used as metric labels.
+ */
 public enum PlacementRule {
-  /** A leadership leaves a degraded or paused node. */
+  /** Transfers leadership away from a degraded or paused node. */
   EVACUATE,
-  /** A leadership moves to a site that comes earlier in the setting {@code sites}. */
+  /**
+   * Transfers leadership to a site (data centre) that is listed earlier in the {@code sites}
+   * setting.
+   */
   PREFER,
-  /** A replica on a dead node is replaced. */
+  /** Replaces a replica on a dead node. */
   REPAIR,
-  /** A replica leaves a node that an operator removes. */
+  /** Moves a replica off a node that an operator is removing. */
   DRAIN,
-  /** A voter leaves a zone or machine that has too many of its group. */
+  /** Moves a voter out of a zone or machine that has too many of the group's voters. */
   SPREAD,
-  /** A group's points on the ring change, to even out bytes. */
+  /**
+   * Changes a group's number of virtual nodes on the consistent-hash ring, to balance data sizes.
+   */
   SHARE,
-  /** A replica moves to a node that has fewer. */
+  /** Moves a replica to a node that has fewer replicas. */
   REPLICAS,
-  /** A leadership moves to a node that has fewer. */
+  /** Transfers leadership to a node that leads fewer groups. */
   LEADERS;
 
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** A move without a known rule was ordered by release 0.2, which only drains. */
+  /**
+   * Parses a stored name. The default is {@link #DRAIN}, because release 0.2 stored no rule and
+   * moved replicas only to drain nodes.
+   */
   static PlacementRule of(String text) {
     return Stream.of(values()).filter(rule -> rule.text().equals(text)).findFirst().orElse(DRAIN);
   }
@@ -39,7 +50,7 @@ public enum PlacementRule {
     return !movesLeader() && this != SHARE;
   }
 
-  /** Whether the cluster is at risk, or an operator waits, until the step is done. */
+  /** Returns whether the cluster is at risk, or an operator is waiting, until the step is done. */
   public boolean isUrgent() {
     return this == EVACUATE || this == REPAIR || this == DRAIN;
   }

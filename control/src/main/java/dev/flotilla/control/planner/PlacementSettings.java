@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The planner's settings, as operators write them; {@code docs/operate/placement.md} describes
- * each. Immutable.
+ * The settings of automatic replica and leader placement, held as the text that operators enter.
+ * {@code docs/operate/placement.md} describes each setting. Immutable.
  */
 public final class PlacementSettings {
   public static final PlacementSettings DEFAULT = new PlacementSettings(new TreeMap<>());
@@ -34,10 +34,11 @@ public final class PlacementSettings {
   private static final String STORED_SIZE = "\\d{1,15}\\s*(B|KiB|MiB|GiB)?";
 
   /**
-   * The values that a setting may have. The planner may run on a node of release 0.3, so they are
-   * stored in the forms that it reads.
+   * The syntax and range of a setting's values. A node of release 0.3 may have to read the
+   * settings, so values are normalized to forms that it can parse.
    *
-   * @param stored the text to store for a value; empty when the setting cannot have it
+   * @param words a description of the valid values, for error messages
+   * @param stored returns the text to store for a value, or empty if the value is invalid
    */
   private record Form(String words, Function<String, Optional<String>> stored) {
     static final Form WAIT =
@@ -95,7 +96,7 @@ public final class PlacementSettings {
     }
   }
 
-  @SuppressWarnings("ImmutableEnumChecker") // a form's function has no state
+  @SuppressWarnings("ImmutableEnumChecker") // the formats are stateless
   private enum Key {
     PAUSED("false", Form.BOOLEAN),
     DEAD_AFTER("10m", Form.WAIT),
@@ -123,7 +124,7 @@ public final class PlacementSettings {
     }
   }
 
-  /** Those that somebody has set. */
+  /** The settings that have been set explicitly. */
   private final SortedMap<String, String> given;
 
   private PlacementSettings(SortedMap<String, String> given) {
@@ -136,7 +137,7 @@ public final class PlacementSettings {
     return new PlacementSettings(given);
   }
 
-  /** Replaces the settings in the record. */
+  /** Returns a copy of the record with its settings replaced by these. */
   public Placement into(Placement record) {
     Placement.Builder changed = record.toBuilder().clearSettings();
     given.forEach((key, value) -> changed.addSettingsBuilder().setKey(key).setValue(value));
@@ -144,8 +145,10 @@ public final class PlacementSettings {
   }
 
   /**
-   * @throws IllegalArgumentException when there is no such key, or it cannot have that value. The
-   *     message says what is expected
+   * Returns a copy with one setting changed.
+   *
+   * @throws IllegalArgumentException if the key is unknown or the value is invalid; the message
+   *     says what is expected
    */
   public PlacementSettings with(String key, String value) {
     Key known =
@@ -165,14 +168,14 @@ public final class PlacementSettings {
     return new PlacementSettings(changed);
   }
 
-  /** These settings, and the others' where nobody has set one of these. */
+  /** Returns these settings, with any that are not set explicitly taken from {@code others}. */
   public PlacementSettings over(PlacementSettings others) {
     SortedMap<String, String> merged = new TreeMap<>(others.given);
     merged.putAll(given);
     return new PlacementSettings(merged);
   }
 
-  /** Every key with its value or default, in the order of the manual. */
+  /** Returns every setting with its value or default, in the order of the manual. */
   public Map<String, String> all() {
     Map<String, String> all = new LinkedHashMap<>();
     Stream.of(Key.values()).forEach(key -> all.put(key.text, value(key)));
@@ -191,14 +194,17 @@ public final class PlacementSettings {
     return Booleans.parse(value(Key.PAUSED));
   }
 
-  /** The health settings with the waits that operators set here. */
+  /** Returns the health settings with the delays that are configured here. */
   public HealthSettings applyTo(HealthSettings health) {
     return health
         .withWaits(duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter())
         .withRememberedReturns(sites().isEmpty() ? Duration.ZERO : minUptime());
   }
 
-  /** The zones in order of preference; empty when the cluster is not told that it has sites. */
+  /**
+   * Returns the zones that are declared as sites (data centres), in order of preference, or an
+   * empty list if there are none.
+   */
   public List<String> sites() {
     return namesIn(value(Key.SITES));
   }
@@ -219,7 +225,10 @@ public final class PlacementSettings {
     return duration(Key.MIN_UPTIME);
   }
 
-  /** A move is given up when its target has been silent, full or failed for this long. */
+  /**
+   * Returns how long the destination of a replica move may be unreachable, full or failed before
+   * the move is abandoned.
+   */
   public Duration targetTimeout() {
     return duration(Key.TARGET_TIMEOUT);
   }
@@ -232,17 +241,25 @@ public final class PlacementSettings {
     return Integer.parseInt(value(Key.MAX_DISK_PERCENT));
   }
 
-  /** 0 = by the node's heap. */
+  /**
+   * Returns the maximum number of replicas per node, or 0 to derive the limit from the node's heap
+   * size.
+   */
   int maxReplicas() {
     return Integer.parseInt(value(Key.MAX_REPLICAS));
   }
 
-  /** {@code auto}, {@code true} or {@code false}. */
+  /**
+   * Returns whether to balance the groups' data sizes: {@code auto}, {@code true} or {@code false}.
+   */
   String balanceBytes() {
     return value(Key.BALANCE_BYTES);
   }
 
-  /** The share of the time that moves, snapshots and backups get however busy the clients are. */
+  /**
+   * Returns the percentage of time that slot migrations, snapshots and backups get regardless of
+   * client load.
+   */
   public int backgroundPercent() {
     return Integer.parseInt(value(Key.BACKGROUND_PERCENT));
   }

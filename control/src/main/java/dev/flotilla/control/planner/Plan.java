@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * What the planner has decided.
+ * The replica and leader placement steps that the {@link Planner} has computed.
  *
- * @param running the steps that {@code meta} records
- * @param steps those that start now or wait, the most urgent first. Of the steps that only balance,
- *     a plan has the next few hundred
- * @param drained the draining nodes that have no replica left, and are removed now
- * @param uneven the groups whose bytes per weight are far from the mean
+ * @param running the steps that the metadata group records as in progress
+ * @param steps the steps that start now or are waiting, most urgent first. Steps that only
+ *     rebalance are limited to the next few hundred
+ * @param drained the draining nodes that have no replica left and can be removed
+ * @param uneven the groups whose data size per unit of weight is far from the mean
  */
 public record Plan(
     List<PlanStep> running,
@@ -18,7 +18,7 @@ public record Plan(
     SortedSet<Integer> drained,
     SortedSet<Integer> uneven) {
 
-  /** The steps that start now. */
+  /** Returns the steps that can start now. */
   public List<PlanStep> due() {
     return steps.stream().filter(step -> !step.waits()).toList();
   }
@@ -27,7 +27,7 @@ public record Plan(
     return steps.stream().filter(PlanStep::waits).toList();
   }
 
-  /** Whether nothing runs, starts or waits. */
+  /** Returns whether there is no running, starting or waiting work. */
   public boolean isEmpty() {
     return running.isEmpty() && steps.isEmpty() && drained.isEmpty();
   }

@@ -7,13 +7,16 @@ import dev.flotilla.proto.control.v1.NodeSpec;
 import java.util.Optional;
 
 /**
- * One change of one group.
+ * One step of a placement plan for one group: a replica move, a leadership transfer, or a change of
+ * the group's points (virtual nodes) on the consistent-hash ring.
  *
- * @param from a node; for {@link PlacementRule#SHARE}, the group's points so far
- * @param to a node, or 0 while there is none; for {@link PlacementRule#SHARE}, the new points
- * @param reason why the step is wanted
- * @param waitsFor why it may not start; empty when it may, or runs
- * @param startedAtMillis on the driver's wall clock; 0 = it does not run, or release 0.2 began it
+ * @param from the source node; for {@link PlacementRule#SHARE}, the current number of points
+ * @param to the destination node, or 0 if none has been chosen; for {@link PlacementRule#SHARE},
+ *     the new number of points
+ * @param reason why the step is needed
+ * @param waitsFor why the step cannot start, or empty if it can start or is running
+ * @param startedAtMillis the start time on the wall clock of the metadata group's leader, or 0 if
+ *     the step is not running or was started by release 0.2
  */
 public record PlanStep(
     PlacementRule rule,
@@ -29,13 +32,13 @@ public record PlanStep(
     return new PlanStep(rule, group, from, to, reason, brake.orElse(""), 0);
   }
 
-  /** The group's running move of a replica. */
+  /** Returns the group's running replica move. */
   public static PlanStep ofReplicaMove(GroupSpec spec) {
     var move = spec.getReplicaMove();
     return running(spec, move.getFrom(), move.getTo(), move.getCause());
   }
 
-  /** The group's running move of its leadership. */
+  /** Returns the group's running leadership transfer. */
   public static PlanStep ofLeaderMove(GroupSpec spec) {
     var move = spec.getLeaderMove();
     return running(spec, move.getFrom(), move.getTo(), move.getCause());
@@ -57,7 +60,7 @@ public record PlanStep(
     return !waitsFor.isEmpty();
   }
 
-  /** As in {@code move the replica of g1 from n3 to n7}. */
+  /** Returns a description such as {@code move the replica of g1 from n3 to n7}. */
   public String action(ClusterState state) {
     GroupSpec spec = state.specs().get(group);
     String name = spec == null ? "g" + group : spec.getName();

@@ -9,13 +9,19 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Decides every move of a replica or a leadership, and every change of a group's share. Pure. */
+/**
+ * Plans all replica moves, leadership transfers and changes to the groups' shares of the slots. The
+ * rules run in order of urgency against a {@link Draft}, a model of the cluster in which earlier
+ * steps count as done. Planning is a pure function.
+ */
 public final class Planner {
   private Planner() {}
 
   /**
-   * @param state has the settings and the running steps
-   * @param nowMillis on the wall clock
+   * Computes the plan.
+   *
+   * @param state the cluster state, which includes the settings and the running steps
+   * @param nowMillis the wall-clock time
    */
   public static Plan plan(
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {

@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out the number of replicas per node. Each step goes from the fullest node that can give one
- * to the emptiest that can take it, so a replica rarely moves twice.
+ * Balances the number of replicas per node, by adding moves to a {@link Draft} (a model of the
+ * cluster in which planned steps count as done). Each move goes from the fullest node that can give
+ * up a replica to the emptiest node that can accept it, so a replica rarely moves twice.
  */
 final class ReplicaBalance {
   private final Draft draft;
@@ -48,7 +49,7 @@ final class ReplicaBalance {
     }
   }
 
-  /** Returns whether a replica leaves the node. */
+  /** Plans the move of one replica off the node, and returns whether that was possible. */
   private boolean giveOne(DraftNode from) {
     @Nullable DraftNode full = null;
     @Nullable DraftGroup tooLarge = null;
@@ -90,7 +91,10 @@ final class ReplicaBalance {
         && draft.sites.allows(group.voters, from, to);
   }
 
-  /** One that can move now, needs no new leader, and has few bytes to copy. */
+  /**
+   * Returns the cheapest group to move, preferring one that can move now, then one that needs no
+   * new leader, and then the smallest.
+   */
   private DraftGroup cheapest(List<DraftGroup> groups, DraftNode from) {
     List<DraftGroup> free =
         groups.stream().filter(group -> VoterRules.optionalMove(brakes, group).isEmpty()).toList();

@@ -11,7 +11,12 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Evens out the groups' bytes per weight, by small changes of their points on the ring. */
+/**
+ * Balances the groups' data size per unit of weight, by small changes to their numbers of points
+ * (virtual nodes) on the consistent-hash ring. Changes are added to the {@link Draft}, the
+ * placement plan under construction. Each {@code check} method returns why a change must wait, or
+ * empty if it may start.
+ */
 final class ShareBalance {
   private static final double TOLERANCE = 0.2;
   private static final int STEP_PERCENT = 5;
@@ -37,7 +42,10 @@ final class ShareBalance {
         (double) totalBytes / ring.stream().mapToLong(group -> group.spec.getWeight()).sum();
   }
 
-  /** Plans one step at most, because each changes the bytes of all groups. */
+  /**
+   * Plans at most one step, because each step changes the sizes of all groups. Returns the ids of
+   * the unbalanced groups.
+   */
   SortedSet<Integer> plan() {
     SortedSet<Integer> uneven = new TreeSet<>();
     if (settings.balanceBytes().equals("false")
@@ -45,7 +53,7 @@ final class ShareBalance {
       return uneven;
     }
     if (ring.stream().anyMatch(group -> group.report == null)) {
-      // The bytes are not known, which is no reason to begin the wait again.
+      // Some sizes are unknown. Keep the previous result, so that the cooldown does not restart.
       ring.stream()
           .filter(group -> group.spec.getUnevenSinceMillis() != 0)
           .forEach(group -> uneven.add(group.id));
@@ -82,7 +90,10 @@ final class ShareBalance {
     return Ring.VIRTUAL_NODES_PER_WEIGHT * group.spec.getWeight();
   }
 
-  /** No number of points splits one large slot, so they stay within a factor of two. */
+  /**
+   * Returns the group's points after one step. The result stays within a factor of two of the
+   * default, because no number of points can split a single large slot.
+   */
   private int nextPoints(DraftGroup group) {
     int step = points(group) * STEP_PERCENT / 100;
     return Math.clamp(
@@ -91,7 +102,10 @@ final class ShareBalance {
         firstPoints(group) * 2);
   }
 
-  /** A large slot would go back and forth for ever. Only other data is a reason to turn round. */
+  /**
+   * Returns whether a step would reverse the previous one although the total data size has barely
+   * changed. A large slot would otherwise move back and forth forever.
+   */
   private boolean undoesLastChange(DraftGroup group) {
     Share last = group.spec.getShare();
     return group.spec.hasShare()
@@ -120,13 +134,17 @@ final class ShareBalance {
             PlacementRule.SHARE, group.id, points(group), nextPoints(group), reason, brake));
   }
 
-  /** The first move of a slot locks out the Java clients of 0.1. */
+  /**
+   * Blocks the cluster's first slot migration while Java clients of release 0.1 may be in use,
+   * because it would lock them out.
+   */
   private Optional<String> oldClients() {
     ClusterState state = draft.state;
     if (state.movesAllowed()) {
       return Optional.empty();
     }
-    // A new cluster writes both records at once.
+    // A new cluster writes its feature level (cluster-wide version) and its slot table at the same
+    // revision.
     boolean upgraded = state.revisionOf(StateKeys.LEVEL) != state.revisionOf(StateKeys.SLOTS);
     if (upgraded && !settings.balanceBytes().equals("true")) {
       return Optional.of(
@@ -139,7 +157,10 @@ final class ShareBalance {
         .map(client -> "a Java client of 0.1, which cannot follow, is connected from " + client);
   }
 
-  /** A group that grows takes from all others, and one that shrinks gives to all others. */
+  /**
+   * Checks the disks of the groups that would receive data. A growing group receives from all
+   * others, and a shrinking group sends to all others.
+   */
   private Optional<String> disks(DraftGroup changed) {
     boolean grows = excess(changed) < 0;
     long moved = Math.max(changed.bytes, Math.round(fairBytes(changed))) * STEP_PERCENT / 100;
@@ -152,7 +173,10 @@ final class ShareBalance {
         .findFirst();
   }
 
-  /** Computes the ring, so it is asked last. */
+  /**
+   * Blocks the step while slots are migrating. This check computes the ring, which is expensive, so
+   * it runs last.
+   */
   private Optional<String> slotsAreMoving() {
     ClusterState state = draft.state;
     return state.moves().isEmpty() && state.wantedSlots().owners().equals(state.slots().owners())

@@ -7,23 +7,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * With the setting {@code sites}, no site holds a majority of a group's voters. Every acknowledged
- * write is then in two sites.
+ * The placement constraint that no site (a zone that is a data centre) holds a majority of a
+ * group's voters, so that every acknowledged write is stored in at least two sites. The constraint
+ * applies only if the {@code sites} setting is configured.
  */
 public final class SiteRule {
   private final List<String> sites;
 
   /**
-   * @param sites in order of preference; empty = the rule does not apply
+   * Creates the rule.
+   *
+   * @param sites the sites in order of preference, or an empty list to disable the rule
    */
   public SiteRule(List<String> sites) {
     this.sites = sites;
   }
 
   /**
-   * The site that breaks the rule. Nodes without a zone may be anywhere, so they count as one site.
+   * Returns the site that holds a majority, if any. Nodes without a zone could be anywhere, so they
+   * count as a single site.
    *
-   * @param zones that of each voter
+   * @param zones the zone of each voter
    */
   public Optional<String> majority(Collection<String> zones) {
     return zones.stream()
@@ -31,7 +35,10 @@ public final class SiteRule {
         .findFirst();
   }
 
-  /** For an operator who places a group's voters in these zones; empty when they keep the rule. */
+  /**
+   * Returns a warning for an operator who places a group's voters in these zones, or empty if the
+   * placement satisfies the rule.
+   */
   public Optional<String> warning(String group, Collection<String> zones) {
     return majority(zones)
         .map(site ->
@@ -39,7 +46,7 @@ public final class SiteRule {
                 .formatted(group, describe(site)));
   }
 
-  /** As in {@code the site east}. */
+  /** Returns a description such as {@code the site east}. */
   public static String describe(String site) {
     return site.isEmpty() ? "the site without a name" : "the site " + site;
   }
@@ -48,7 +55,9 @@ public final class SiteRule {
     return !sites.isEmpty();
   }
 
-  /** 0 is the most preferred. All zones that are not listed share the last rank. */
+  /**
+   * Returns the zone's rank, where 0 is the most preferred. All unlisted zones share the last rank.
+   */
   int rank(String zone) {
     int index = sites.indexOf(zone);
     return index < 0 ? sites.size() : index;
@@ -59,10 +68,11 @@ public final class SiteRule {
   }
 
   /**
-   * Whether a replica may go to a node. It may stay in a site that has a majority already: to
-   * refuse that would only keep a dead voter.
+   * Returns whether a replica may move to a node. A move within a site is allowed even if the site
+   * already has a majority, because rejecting it would only leave a dead voter in place.
    *
-   * @param from null for a new group, which is judged once all its voters are chosen
+   * @param from the source node, or null for a new group, which is checked once all its voters are
+   *     chosen
    */
   boolean allows(List<DraftNode> voters, @Nullable DraftNode from, DraftNode to) {
     if (!applies() || from == null) {

@@ -5,7 +5,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the node for a replica that needs one. */
+/**
+ * Selects the destination node for a new or moving replica. The selection considers failure
+ * domains, capacity limits, node sets (configured pools within which replicas move), and the rule
+ * that no site (data centre) may hold a majority of a group's voters.
+ */
 final class Targets {
   private final List<DraftNode> candidates;
   private final Brakes brakes;
@@ -23,7 +27,7 @@ final class Targets {
     this.measure = draft.crowding;
   }
 
-  /** For a step that nobody has ordered: it keeps every limit. */
+  /** Selects the destination of an automatic move, which must respect every limit. */
   Optional<DraftNode> automatic(DraftGroup group, DraftNode from) {
     return best(
         group.voters,
@@ -35,7 +39,7 @@ final class Targets {
     return !group.learners.contains(node) && Brakes.staysInSet(from, node);
   }
 
-  /** Why {@link #automatic} finds none. */
+  /** Explains why {@link #automatic} finds no node. */
   String whyNone(DraftGroup group, DraftNode from) {
     String set = from.spec.getSet();
     return best(group.voters, from, node -> isInSet(group, from, node))
@@ -47,7 +51,7 @@ final class Targets {
                 .formatted(set.isEmpty() ? "" : " of the set " + set, group.name));
   }
 
-  /** Says so if the only nodes that the group lacks would give their site a majority. */
+  /** Returns an explanation if every candidate outside the group would give its site a majority. */
   Optional<String> keptFromMajority(String group, List<DraftNode> voters, DraftNode from) {
     List<DraftNode> free = candidates.stream().filter(node -> !voters.contains(node)).toList();
     return free.isEmpty() || free.stream().anyMatch(node -> sites.allows(voters, from, node))
@@ -59,10 +63,10 @@ final class Targets {
   }
 
   /**
-   * For an operator's order: it leaves the set or passes a limit if it must, but keeps the rule of
-   * sites.
+   * Selects the destination for a change that an operator requested. If necessary, the node may be
+   * outside the node set or over a capacity limit, but the site rule always applies.
    *
-   * @param from null for a new group
+   * @param from the source node, or null for a new group
    */
   Optional<DraftNode> ordered(
       List<DraftNode> voters, List<DraftNode> learners, @Nullable DraftNode from, long bytes) {
@@ -77,7 +81,10 @@ final class Targets {
         .or(() -> preferWithinLimits(voters, from, possible, bytes));
   }
 
-  /** To survive the loss of a zone counts more than a limit does. */
+  /**
+   * Prefers a node within the capacity limits, unless it would spread the voters worse. Surviving
+   * the loss of a zone matters more than a limit.
+   */
   private Optional<DraftNode> preferWithinLimits(
       List<DraftNode> voters, @Nullable DraftNode from, Predicate<DraftNode> allowed, long bytes) {
     return best(voters, from, allowed)
@@ -89,9 +96,10 @@ final class Targets {
   }
 
   /**
-   * In the zone and on the machine that suit the group best; then not degraded, with the fewest
-   * replicas, and free to receive one. After the loss of a zone this runs for thousands of groups,
-   * so only a node that is better than all before it is checked further.
+   * Returns the node that best spreads the group over zones and machines. Ties go to a node that is
+   * not degraded, has the fewest replicas, and is not receiving one, in that order. After the loss
+   * of a zone this method runs for thousands of groups, so the remaining checks run only for a node
+   * that beats the best so far.
    */
   private Optional<DraftNode> best(
       List<DraftNode> voters, @Nullable DraftNode from, Predicate<DraftNode> allowed) {

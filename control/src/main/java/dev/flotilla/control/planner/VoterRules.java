@@ -8,7 +8,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Moves the replicas that cannot stay: on dead and leaving nodes, and in one zone or machine. */
+/**
+ * Plans the replica moves that repair (replace replicas on dead nodes), drain (empty nodes that are
+ * being removed) and spread (separate voters that share a zone or machine). Moves are added to a
+ * {@link Draft}, a model of the cluster in which planned steps count as done.
+ */
 final class VoterRules {
   private final Draft draft;
   private final Brakes brakes;
@@ -26,7 +30,8 @@ final class VoterRules {
     if (group.spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
       return List.of();
     }
-    // The target of a running move is the business of that move, which gives it up in time.
+    // Skip the destination of a running move. If that node fails, the move times out and removes
+    // it.
     return Stream.concat(group.voters.stream(), group.learners.stream())
         .filter(which)
         .filter(node -> node.id != group.spec.getReplicaMove().getTo())
@@ -34,14 +39,17 @@ final class VoterRules {
         .toList();
   }
 
-  /** The brakes of every move of a replica. */
+  /**
+   * Runs the checks that apply to every replica move. Returns why the move must wait, or empty if
+   * it may start.
+   */
   static Optional<String> anyMove(DraftGroup group, DraftNode to) {
     return Brakes.oneChangePerGroup(group)
         .or(() -> Brakes.settled(group))
         .or(() -> Brakes.oneSnapshotPerNode(to));
   }
 
-  /** The brakes of a group whose members could stay as they are. */
+  /** Runs the stricter group checks for a move that only optimizes the placement. */
   static Optional<String> optionalMove(Brakes brakes, DraftGroup group) {
     return Brakes.oneChangePerGroup(group)
         .or(() -> Brakes.undisturbed(group))
@@ -94,7 +102,11 @@ final class VoterRules {
             : "it is not known to be dead: others hear it, or the leader of meta is new");
   }
 
-  /** A replacement is a voter. That is right for a voter which lost its disk, and then its node. */
+  /**
+   * Blocks the replacement of a dead learner if the group has an odd number of voters, because a
+   * replacement always becomes a voter. Replacing is right for a former voter that became a learner
+   * by losing its disk, and whose node then died.
+   */
   private static Optional<String> surplusLearner(DraftGroup group, DraftNode node) {
     return group.learners.contains(node) && group.voters.size() % 2 == 1
         ? Optional.of(
@@ -132,7 +144,7 @@ final class VoterRules {
   void spread() {
     List<DraftNode> usable =
         draft.nodes().stream().filter(DraftNode::isFit).filter(draft.sites::admits).toList();
-    // Each node without a zone may be in another one.
+    // Each node without a zone counts as a separate zone.
     int zones = (int) usable.stream().map(n -> n.zone == 0 ? -n.id : n.zone).distinct().count();
     int machines = (int) usable.stream().map(node -> node.machine).distinct().count();
     int limit = draft.steps.size() + Draft.HORIZON;

@@ -1,17 +1,19 @@
 /**
- * Decides where replicas and leaders go. {@link dev.flotilla.control.planner.Planner} is a pure
- * function of the state in {@code meta}, the nodes' reports, their health and the time. It
- * remembers nothing, so the driver and every balancer arrive at the same plan.
+ * Rule-based, greedy placement and rebalancing of replicas and leaders. {@link
+ * dev.flotilla.control.planner.Planner} is a pure function of the cluster state, the nodes' status
+ * reports, their health and the time. Because it is stateless, every balancer computes the same
+ * plan as the metadata group's leader, which executes the plan.
  *
- * <p>The rules run in the order of {@link dev.flotilla.control.planner.PlacementRule}. Each offers
- * its steps to one {@code Draft} of the cluster, in which running and earlier steps count as done.
- * {@code Brakes} says why a step must wait. A waiting step counts as done too, so that no later
- * rule settles for a worse step, which would have to be undone.
+ * <p>The rules run in the order of {@link dev.flotilla.control.planner.PlacementRule}. Each rule
+ * adds its steps to a shared {@code Draft}, a model of the cluster in which running and previously
+ * planned steps count as done. {@code Brakes} decides whether a step must wait. A waiting step also
+ * counts as done, so that a later rule does not choose a worse step that would have to be undone.
  *
- * <p>The plan of an unchanging cluster becomes empty, because every step lowers the first of these
- * and raises no earlier one: the replicas on dead and leaving nodes; the voters that share a zone
- * or a machine; the sum of the squares of the nodes' replicas; the ranks of the leaders' sites; the
- * sum of the squares of the nodes' leaderships.
+ * <p>In an otherwise unchanging cluster the plan converges to empty, because every step lowers one
+ * of the following quantities without raising an earlier one: the replicas on dead and draining
+ * nodes; the voters that share a zone or a machine; the sum of the squared replica counts of the
+ * nodes; the preference ranks of the leaders' sites (data centres); the sum of the squared leader
+ * counts of the nodes.
  */
 @NullMarked
 package dev.flotilla.control.planner;

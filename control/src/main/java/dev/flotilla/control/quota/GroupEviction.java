@@ -18,15 +18,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings one group to its goals, one step at a time and each quota in turn. All methods and
- * callbacks run on the keeper's serial executor.
+ * Evicts keys from one group until it meets its goal (the number of bytes to keep) for each quota.
+ * One batch runs at a time, and the quotas are served round-robin. All methods and callbacks run on
+ * the serial executor of the {@link QuotaKeeper}.
  */
 final class GroupEviction {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * @param sinceNanos from when on the group has been above its goals without a break
-   * @param firstBytes what it had then
+   * An eviction in progress.
+   *
+   * @param sinceNanos the time since which the group has continuously exceeded its goals for the
+   *     quota
+   * @param firstBytes the group's usage at that time
    */
   private record Order(FindVictims search, long sinceNanos, long firstBytes) {}
 
@@ -36,10 +40,10 @@ final class GroupEviction {
   private final GroupCalls calls;
   private final RouterEnvironment.Ticker ticker;
 
-  /** By prefix, the next one first. */
+  /** The evictions in progress by quota prefix, in the order in which they run next. */
   private final LinkedHashMap<ByteString, Order> orders = new LinkedHashMap<>();
 
-  /** The last of each prefix. */
+  /** The most recently finished goal, by quota prefix. */
   private final Map<ByteString, Ended> ended = new HashMap<>();
 
   private boolean running;
@@ -51,9 +55,9 @@ final class GroupEviction {
   }
 
   /**
-   * Replaces the goal for a quota.
+   * Sets or replaces the goal for a quota.
    *
-   * @param bytes that the group has now
+   * @param bytes the group's current usage
    */
   void order(FindVictims search, long bytes) {
     orders.merge(
@@ -62,7 +66,10 @@ final class GroupEviction {
         (old, _) -> new Order(search, old.sinceNanos, old.firstBytes));
   }
 
-  /** The goal that it has worked for at that time or later; null if there is none. */
+  /**
+   * Returns the quota's goal if it is still active or finished no earlier than the given time, or
+   * null otherwise.
+   */
   @Nullable EvictionGoal goalSince(ByteString prefix, long nanos) {
     Order order = orders.get(prefix);
     if (order != null) {
@@ -81,7 +88,10 @@ final class GroupEviction {
     ended.clear();
   }
 
-  /** Whether the group has evicted for so long, and still has more bytes than when it began. */
+  /**
+   * Returns whether the group has been evicting for at least the given time and yet has more bytes
+   * than when it began.
+   */
   boolean isLosing(ByteString prefix, long bytes, long forNanos) {
     Order order = orders.get(prefix);
     return order != null
@@ -89,7 +99,7 @@ final class GroupEviction {
         && bytes > order.firstBytes;
   }
 
-  /** Goes on until all goals are reached or a call fails. */
+  /** Continues evicting until all goals are reached or a call fails. */
   void resume() {
     if (running || orders.isEmpty()) {
       return;

@@ -32,22 +32,33 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the quotas, in the rounds that the package describes. It does nothing while there are
- * none. All methods and callbacks run on the driver's serial executor.
+ * Enforces the quotas, each of which limits the bytes under a key prefix across all groups. In each
+ * round, this class sums the groups' usage, sends the groups rules that say which quotas are full,
+ * and assigns eviction goals (the bytes that each group may keep). No rounds run while there are no
+ * quotas. All methods and callbacks run on the serial executor of the control loop on the metadata
+ * group's leader.
  */
 public final class QuotaKeeper {
   static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** A round then goes on without the groups that have not answered. */
+  /** How long a round waits for usage reports before it continues without the missing ones. */
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** How long a group treats a quota as full unless the rule is renewed. */
   static final long FULL_MILLIS = 10_000;
 
-  /** An evicting quota refuses writes at twice its limit, if it has lost ground for so long. */
+  /**
+   * A quota with eviction starts to reject writes if its usage is twice its limit and eviction has
+   * been falling behind for this long.
+   */
   static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The keys of one step. Small steps delay clients less, and large ones keep up with them. */
+  /**
+   * The number of keys per eviction batch. Small batches delay clients less, while large ones keep
+   * up with heavy writes.
+   */
   private static final int CALM_KEYS = 256;
 
   private static final int URGENT_KEYS = 4_096;
@@ -59,14 +70,17 @@ public final class QuotaKeeper {
   private final PeriodicTask rounds;
   private final Map<Integer, GroupEviction> evictions = new TreeMap<>();
 
-  /** The groups to which rules are on their way. */
+  /** The groups with a rule update in flight. */
   private final Set<Integer> sending = new HashSet<>();
 
   private @Nullable ClusterState state;
   private boolean running;
   private boolean finishingRecount;
 
-  /** The revision of an empty list of quotas that all groups have; 0 = there never was a list. */
+  /**
+   * The revision of an empty quota list that all groups have applied. The initial 0 matches a
+   * cluster that never had quotas.
+   */
   private long emptyRevision;
 
   public QuotaKeeper(StateStore store, GroupCalls calls, RouterEnvironment environment) {
@@ -147,7 +161,7 @@ public final class QuotaKeeper {
     }
   }
 
-  /** Orders the evictions that a quota needs, and returns the rule that the groups should have. */
+  /** Starts the evictions that a quota needs, and returns the rule that the groups should apply. */
   private QuotaRule enforce(
       ClusterState basis, Quota quota, Map<Integer, QuotaSurvey.Answer> answers) {
     ByteString prefix = quota.getPrefix();
@@ -177,7 +191,10 @@ public final class QuotaKeeper {
         .build();
   }
 
-  /** If the write fails, a later round repeats it. */
+  /**
+   * Commits the results of a finished {@link QuotaRecount}, which recomputes usage after an
+   * upgrade. If the write fails, a later round retries.
+   */
   private void finishRecounts(ClusterState basis, Map<Integer, QuotaSurvey.Answer> answers) {
     if (!finishingRecount) {
       QuotaRecount.finish(basis, answers.values())
@@ -190,7 +207,10 @@ public final class QuotaKeeper {
 
   // ---- rules ----
 
-  /** A quota that stays full is renewed when half of its time has passed. */
+  /**
+   * Returns whether a group's rules are up to date. The full state of a quota counts as outdated
+   * once half its TTL has passed, so that it is renewed.
+   */
   private static boolean follows(QuotaSurvey.Answer answer, SetQuotas rules) {
     for (QuotaRule wanted : rules.getRulesList()) {
       QuotaUse use = answer.use(wanted.getPrefix());
@@ -204,7 +224,10 @@ public final class QuotaKeeper {
     return answer.uses().size() == rules.getRulesCount();
   }
 
-  /** The next round shows whether they have arrived. */
+  /**
+   * Sends the rules to a group. The result is ignored, because the next round shows whether they
+   * were applied.
+   */
   private void send(int group, SetQuotas rules) {
     if (sending.add(group)) {
       ByteString command = QuotaCommand.newBuilder().setSet(rules).build().toByteString();
@@ -218,9 +241,12 @@ public final class QuotaKeeper {
   // ---- eviction ----
 
   /**
-   * @param room the part of the limit that is left for evictable keys
-   * @param allowance stands for a few large streams, which must not be evicted for their size
-   * @param sum the bytes of those keys
+   * Assigns eviction goals to the groups if the evictable keys exceed their capacity.
+   *
+   * @param room the part of the limit that is available to evictable keys
+   * @param allowance the bytes that a recount added to the limit to cover a few large Redis
+   *     streams, which must not be evicted because of their size
+   * @param sum the total size of the evictable keys
    */
   private void orderEviction(
       QuotaRule rule,
@@ -234,7 +260,8 @@ public final class QuotaKeeper {
     if (sum <= goal) {
       evictions.values().forEach(eviction -> eviction.cancel(prefix));
     }
-    // A group that has not counted by this measure cannot evict, so the others would do its share.
+    // Wait until all groups have counted by this measure. A group that has not cannot evict, so the
+    // others would evict its share.
     if (sum <= room
         || answers.values().stream()
             .map(answer -> answer.use(prefix))
@@ -244,7 +271,8 @@ public final class QuotaKeeper {
                         || QuotaRules.evictableMeasure(use.getRule()) != measure))) {
       return;
     }
-    // If every group rounded up, a few large keys in many groups would all go.
+    // Only the largest group may overshoot its goal by a large key. Otherwise a few large keys
+    // spread over many groups would all be evicted.
     int largest =
         answers.entrySet().stream()
             .max(Comparator.comparingLong(each -> each.getValue().evictableBytes(prefix)))
@@ -264,10 +292,11 @@ public final class QuotaKeeper {
   }
 
   /**
-   * A group keeps its goal until an answer shows what has come of it, and the others share the rest
-   * in proportion to their bytes, or else give up the excess in proportion to their keys. Dividing
-   * all of it anew each round would take ever more from the quick groups, for as long as another is
-   * slow or silent.
+   * Divides the total goal among the groups. A group keeps its current goal until a usage report
+   * reflects the result. The other groups share the remainder in proportion to their bytes or, if
+   * {@code byKeys} is set, evict the excess in proportion to their key counts. Redividing the whole
+   * goal in each round would take more and more from the fast groups while another group is slow or
+   * unresponsive.
    */
   private Map<Integer, EvictionGoal> divide(
       ByteString prefix,

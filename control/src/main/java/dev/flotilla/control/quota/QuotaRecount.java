@@ -13,17 +13,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Moves the quotas of release 0.5 to exact sizes, after an upgrade or a restore. That release
- * missed the entries of streams with consumer groups, so enforcing the exact count at once could
- * evict or refuse although nobody has written anything.
+ * Migrates the storage quotas of release 0.5 to exact size accounting, after an upgrade or a
+ * restore. That release did not count the entries of Redis streams with consumer groups, so
+ * enforcing the exact count immediately could evict keys or reject writes even though no data was
+ * added.
  *
- * <p>The groups therefore keep both counts for a while, and the old one stays in force. When all
- * have finished, one write to {@code meta} switches the quota over. If the exact count fills the
- * quota, the same write raises its limit by the difference, so it keeps the room that it had.
+ * <p>The groups therefore maintain both counts for a while, and the old one remains in force. When
+ * all groups have finished counting, one write to the metadata group switches the quota over. If
+ * the exact count fills the quota, the same write raises its limit by the difference (the
+ * allowance), which preserves its free capacity.
  */
 final class QuotaRecount {
   /**
-   * A group deletes the old counts of the switched quotas in one log entry, which must stay short.
+   * Limits the quotas switched together, because a group deletes their old counts in one log entry,
+   * which must apply quickly.
    */
   private static final int QUOTAS_PER_CHANGE = 4;
 
@@ -34,12 +37,14 @@ final class QuotaRecount {
   }
 
   /**
-   * The change that switches over the quotas whose recount has ended; empty if there are none.
+   * Returns the change that switches over the quotas whose recount has finished, or empty if there
+   * are none.
    *
-   * @param answers of groups, no two of which include the same slot
+   * @param answers the groups' usage reports, no two of which cover the same slot
    */
   static Optional<StateChange> finish(ClusterState state, Collection<QuotaSurvey.Answer> answers) {
-    // A stream in a silent group or in a frozen slot would be missing from the allowance.
+    // All slots must be covered, or the allowance would miss streams in an unresponsive group or in
+    // a slot that is being handed over.
     if (answers.stream().mapToInt(answer -> answer.slots().cardinality()).sum() < Slots.COUNT) {
       return Optional.empty();
     }

@@ -3,11 +3,12 @@ package dev.flotilla.control.quota;
 import java.util.List;
 
 /**
- * The quotas after a change, or without one. The API serves this record as it is.
+ * The response to listing or changing the storage quotas. The HTTP API serializes this record
+ * directly.
  *
- * @param summary of the change that was asked for, in one sentence; empty when there was none
- * @param changed whether that change was stored; false for a dry run, and when it was so already
- * @param quotas ascending by prefix
+ * @param summary a one-sentence description of the requested change, or empty if none was requested
+ * @param changed whether the change was stored; false for a dry run, or if nothing needed to change
+ * @param quotas the quotas, sorted by key prefix
  */
 public record QuotaReport(
     String summary, boolean dryRun, boolean changed, List<QuotaStatus> quotas) {}

@@ -3,17 +3,21 @@ package dev.flotilla.control.quota;
 import java.util.List;
 
 /**
- * A quota and its use. The API serves this record as it is.
+ * A quota (a limit on the bytes under a key prefix) and its usage. The HTTP API serializes this
+ * record directly.
  *
- * @param usedBytes of names, values and parts in one replica, before compression
- * @param evictedKeys since the quota was set, like {@code refusedWrites}
- * @param full whether it refuses writes that add bytes
- * @param counting whether some group has not counted all its keys yet, so that the use is too low
- * @param silentGroups whose part of the use is unknown or old
- * @param onlyVolatile whether eviction spares the keys without a TTL
- * @param persistentBytes of those spared keys; 0 under any other policy
- * @param allowanceBytes what a recount has added to {@code limitBytes}, until the quota is set
- *     again
+ * @param usedBytes the uncompressed size of the keys, values and collection contents in one replica
+ * @param evictedKeys the number of keys evicted since the quota was created
+ * @param refusedWrites the number of writes rejected since the quota was created
+ * @param full whether writes that add bytes are rejected
+ * @param counting whether some group has not counted all its keys yet, so that the usage is
+ *     understated
+ * @param silentGroups the groups whose usage is unknown or stale
+ * @param onlyVolatile whether only keys with a TTL are evicted
+ * @param persistentBytes the size of the keys without a TTL if {@code onlyVolatile} is set,
+ *     otherwise 0
+ * @param allowanceBytes the bytes added to {@code limitBytes} when an upgrade changed how sizes are
+ *     counted; they apply until the quota is set again
  */
 public record QuotaStatus(
     String prefix,
@@ -34,17 +38,17 @@ public record QuotaStatus(
     silentGroups = List.copyOf(silentGroups);
   }
 
-  /** The limit that is enforced, which includes the allowance. */
+  /** Returns the enforced limit, which includes the allowance. */
   public long effectiveLimitBytes() {
     return limitBytes + allowanceBytes;
   }
 
-  /** The part of the use that eviction cannot free. */
+  /** Returns the part of the usage that eviction cannot free. */
   public long unevictableBytes() {
     return evicts ? persistentBytes : usedBytes;
   }
 
-  /** Whether writes are refused although eviction could make room for them. */
+  /** Returns whether writes are rejected only because eviction has fallen behind. */
   public boolean evictionLags() {
     return full
         && evicts
@@ -52,12 +56,12 @@ public record QuotaStatus(
             || (persistentBytes < effectiveLimitBytes() && usedBytes / 2 > effectiveLimitBytes()));
   }
 
-  /** Rounded down. */
+  /** Returns the usage as a percentage of the enforced limit, rounded down. */
   public long percent() {
     return (long) (100.0 * usedBytes / effectiveLimitBytes());
   }
 
-  /** What is unusual about it, in a few words; empty if nothing is. */
+  /** Returns a short description of any unusual condition, or an empty string if there is none. */
   public String remark() {
     if (!silentGroups.isEmpty()) {
       return "its use is unknown: no answer from " + String.join(", ", silentGroups);

@@ -30,36 +30,44 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Asks the groups for their counts, keeps their last answers, and adds them up. Thread-safe. */
+/**
+ * Collects quota usage (the bytes stored under each quota's key prefix) from all groups, keeps each
+ * group's latest report, and sums the reports. Thread-safe.
+ */
 public final class QuotaSurvey {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** Longer than an election, during which a full quota is to stay full. */
+  /**
+   * How long a report remains valid. The value exceeds the duration of an election, during which a
+   * full quota should stay full.
+   */
   private static final long TRUSTED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final ByteString QUERY =
       QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteString();
 
   /**
-   * A group's answer.
+   * One group's usage report.
    *
-   * @param uses by prefix
-   * @param slots that the uses include; empty from a node of release 0.5
+   * @param epoch the version of the group's slot assignment
+   * @param uses the usage, by quota prefix
+   * @param slots the slots that the report covers, or empty if it comes from a node of release 0.5
    */
   record Answer(long epoch, Map<ByteString, QuotaUse> uses, BitSet slots, long askedNanos) {
     QuotaUse use(ByteString prefix) {
       return uses.getOrDefault(prefix, QuotaUse.getDefaultInstance());
     }
 
-    /** The bytes of the keys that the quota's policy may evict. */
+    /** Returns the size of the keys that the quota's policy may evict. */
     long evictableBytes(ByteString prefix) {
       QuotaUse use = use(prefix);
       return use.getRule().getOnlyVolatile() ? use.getVolatileBytes() : use.getBytes();
     }
 
     /**
-     * The bytes of keys without a TTL, under a quota that spares those. Until they are counted, the
-     * estimate keeps the quota as it is: all bytes if it is full, and otherwise none.
+     * Returns the size of the keys without a TTL, for a quota that does not evict them. Until they
+     * have been counted, the result preserves the quota's state: all bytes if the quota is full,
+     * otherwise 0.
      */
     long persistentBytes(ByteString prefix) {
       QuotaUse use = use(prefix);
@@ -83,7 +91,10 @@ public final class QuotaSurvey {
     this.ticker = ticker;
   }
 
-  /** The groups that have slots, or are about to get some. */
+  /**
+   * Returns the groups that own slots or are about to receive some. Groups that are still
+   * bootstrapping are excluded.
+   */
   public static List<Integer> groupsOf(ClusterState state) {
     return state.groups().values().stream()
         .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
@@ -94,14 +105,17 @@ public final class QuotaSurvey {
         .toList();
   }
 
-  /** The state's quotas with their present use. Completes normally, within two seconds. */
+  /** Fetches the current usage of all quotas. The future completes normally within two seconds. */
   public CompletableFuture<List<QuotaStatus>> fetch(ClusterState state) {
     return state.quotas().isEmpty()
         ? CompletableFuture.completedFuture(List.of())
         : ask(state).thenApply(_ -> statuses(state));
   }
 
-  /** A group that has not answered the last question yet gets no further one. */
+  /**
+   * Queries every group that has no query in flight. The future completes when all queries have
+   * ended.
+   */
   CompletableFuture<?> ask(ClusterState state) {
     List<Integer> all = groupsOf(state);
     Map<Integer, CompletableFuture<Boolean>> begun = new LinkedHashMap<>();
@@ -124,7 +138,9 @@ public final class QuotaSurvey {
     return CompletableFuture.allOf(awaited);
   }
 
-  /** Empty if the group gave no answer. */
+  /**
+   * Parses a call's response. The result is empty if the call failed or the response is malformed.
+   */
   static CompletableFuture<Optional<QuotaResult>> resultOf(CompletableFuture<ByteString> call) {
     return call.handle((bytes, failure) -> {
       try {
@@ -149,7 +165,10 @@ public final class QuotaSurvey {
     return true;
   }
 
-  /** By group. One that is slow or silent keeps its last answer for ten seconds. */
+  /**
+   * Returns the valid reports by group id. The last report of a slow or unresponsive group remains
+   * valid for ten seconds.
+   */
   synchronized SortedMap<Integer, Answer> recentAnswers() {
     SortedMap<Integer, Answer> recent = disjointAnswers();
     recent.values().removeIf(answer -> ticker.nanoTime() - answer.askedNanos >= TRUSTED_NANOS);
@@ -157,8 +176,8 @@ public final class QuotaSurvey {
   }
 
   /**
-   * The last answers by group, except those that share a slot with a newer one. Such an answer is
-   * from before a move, and adding it would count the moved keys twice.
+   * Returns the latest reports by group id, except those that share a slot with a newer report.
+   * Such a report predates a slot migration, and including it would count the migrated keys twice.
    */
   private SortedMap<Integer, Answer> disjointAnswers() {
     long nowNanos = ticker.nanoTime();
@@ -178,13 +197,15 @@ public final class QuotaSurvey {
     return disjoint;
   }
 
-  /** A group's last report on a quota, however old; all zeros if there is none. */
+  /**
+   * Returns a group's last reported usage of a quota, however old, or all zeros if there is none.
+   */
   synchronized QuotaUse lastUse(int group, ByteString prefix) {
     Answer answer = answers.get(group);
     return answer == null ? QuotaUse.getDefaultInstance() : answer.use(prefix);
   }
 
-  /** By the last answers, however old they are. */
+  /** Returns the status of each quota according to the latest reports, however old they are. */
   public synchronized List<QuotaStatus> statuses(ClusterState state) {
     List<Integer> all = groupsOf(state);
     Map<Integer, Answer> disjoint = disjointAnswers();

@@ -1,24 +1,25 @@
 /**
- * Quotas: limits for the bytes under a prefix, over all groups.
+ * Distributed storage quotas with asynchronous enforcement. A quota limits the bytes stored under a
+ * key prefix across all groups.
  *
- * <p>{@code meta} has the list, and each group counts its own part. Twice a second the {@code
- * QuotaKeeper}, which runs beside the leader of {@code meta}, does this:
+ * <p>The metadata group stores the list of quotas, and each group counts its own usage. Twice per
+ * second, the {@code QuotaKeeper} on the metadata group's leader does the following:
  *
  * <ol>
- *   <li>It asks every group for its counts, and adds them up ({@code QuotaSurvey}).
- *   <li>It sends the rules through the log of each group that has others. They say which quotas are
- *       full. The group refuses writes when it applies them, so a refusal is final like any answer,
- *       and no write waits for a sum.
- *   <li>If an evicting quota is exceeded, it gives each group a goal in proportion to its evictable
- *       bytes. The group's leader chooses the keys, and a command deletes those that have not
- *       changed ({@code GroupEviction}).
+ *   <li>Queries every group for its usage, and sums the results ({@code QuotaSurvey}).
+ *   <li>Sends the current rules, which say which quotas are full, through the Raft log of each
+ *       group whose rules are outdated. A group rejects writes when it applies them, so a rejection
+ *       is as final as any other result, and no write waits for the global sum.
+ *   <li>If a quota with eviction is exceeded, gives each group a goal in proportion to its
+ *       evictable bytes. The group's leader chooses the keys, and a command deletes those that have
+ *       not changed since ({@code GroupEviction}).
  * </ol>
  *
- * <p>The keeper stores only the result of a recount ({@code QuotaRecount}) and the counters of
- * removed groups. A goal is a number of bytes to keep, so a step that comes twice evicts no more
- * than one does. A quota stays full for ten seconds unless it is said again, so without a keeper
- * writes go on. A group that is silent or still counting can only make the sum too low, once its
- * last answer is ten seconds old.
+ * <p>The enforcer persists only the counters of removed groups and the result of recounting sizes
+ * after an upgrade ({@code QuotaRecount}). A goal is the number of bytes to keep, so a duplicated
+ * step evicts nothing extra. Enforcement fails open: the full state expires after ten seconds
+ * unless it is renewed, so writes continue without an enforcer. A group that is unresponsive or
+ * still counting can only make the sum too low, once its last report is ten seconds old.
  */
 @NullMarked
 package dev.flotilla.control.quota;

@@ -36,34 +36,45 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Finishes the locks and decisions that are two seconds old, in the groups that a node leads. It
- * has no thread or clock. All methods and callbacks run on the serial executor.
+ * Finishes abandoned two-phase commits in the groups that a node leads, by resolving the locks and
+ * commit decisions that are at least two seconds old. As in Percolator, the outcome of a
+ * transaction attempt is stored in its primary group (the "anchor" on the wire). The resolver owns
+ * no thread or clock, and all methods and callbacks run on the serial executor.
  *
- * <p>A round starts what there is room for, and does not wait for it. While the node's replicas
- * hold nothing of transactions, a round calls nobody and does not wake the node's loop.
+ * <p>Each periodic round starts as much work as the concurrency limits allow, and does not wait for
+ * it. While the node's replicas hold no transaction state, a round makes no calls and does not wake
+ * the node's event loop.
  */
 public final class LockResolver implements AutoCloseable {
-  /** A coordinator that lives has finished long before. */
+  /**
+   * The age at which a transaction is presumed abandoned. A live coordinator finishes much sooner.
+   */
   static final long PATIENCE_MILLIS = 2_000;
 
-  /** Its steps take so many more, if the nodes are far apart. */
+  /**
+   * The number of network round trips added to that age, because a coordinator needs longer if the
+   * nodes are far apart.
+   */
   private static final int PATIENCE_ROUND_TRIPS = 6;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** The node that the resolver runs on. */
   public interface Node {
-    /** The groups whose replicas here have a lock or a decision. Must be cheap. */
+    /** Returns the groups whose local replicas hold a lock or a commit decision. Must be cheap. */
     Set<Integer> unfinishedGroups();
 
-    /** Completes in bounded time, on any thread. */
+    /**
+     * Returns the status of the groups' local replicas. The future completes in bounded time, on
+     * any thread.
+     */
     CompletableFuture<NodeStatus> statusOf(Set<Integer> groups);
 
-    /** An anchor has answered that an attempt with locks has not committed. */
+    /** Called when a primary group reports that an attempt which holds locks did not commit. */
     default void aborted() {}
   }
 
-  /** The locks, or the decision, that an attempt has in a group. */
+  /** The task of resolving an attempt's locks, or its commit decision, in one group. */
   private record Job(int group, Attempt attempt, boolean isDecision) {}
 
   private final Node node;
@@ -79,7 +90,10 @@ public final class LockResolver implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param layout the newest that the node knows; an old one only delays the work
+   * Creates a resolver.
+   *
+   * @param layout supplies the newest slot assignment and group list that the node knows; a stale
+   *     one only delays the work
    */
   public LockResolver(
       Node node,
@@ -110,7 +124,7 @@ public final class LockResolver implements AutoCloseable {
         .orElse("group " + group);
   }
 
-  /** Begins the rounds. Call it once. */
+  /** Starts the periodic rounds. Must be called only once. */
   public void start() {
     environment.timer().after(PAUSE_NANOS, () -> serial.execute(this::nextRound));
   }
@@ -203,7 +217,10 @@ public final class LockResolver implements AutoCloseable {
         });
   }
 
-  /** Each slot with the number that the decision lists for it, or with 0, which drops its lock. */
+  /**
+   * Returns the held locks, each with the lock number (the slot's revision at prepare) that the
+   * decision lists for its slot. An unlisted slot gets 0, which rolls its lock back.
+   */
   private static List<SlotLock> asDecided(List<SlotLock> held, List<SlotLock> decided) {
     Map<Integer, Long> numbers = new HashMap<>();
     decided.forEach(lock -> numbers.put(lock.getSlot(), lock.getNumber()));

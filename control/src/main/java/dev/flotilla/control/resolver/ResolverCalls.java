@@ -27,15 +27,19 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * The resolver's calls, counted by group, so that a group without a leader delays only the
- * transactions that need it. All methods and callbacks run on the serial executor.
+ * Sends the RPCs with which the {@link LockResolver} finishes abandoned transactions. Concurrency
+ * is limited per group, so that a group without a leader delays only the transactions that involve
+ * it. All methods and callbacks run on the serial executor.
  */
 final class ResolverCalls {
   static final int MAX_CALLS_PER_GROUP = 512;
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Longer than the pause between rounds: a group that is not asked again is no longer needed. */
+  /**
+   * How long a group's failure is remembered. This exceeds the resolver's polling interval, so a
+   * group that has not been called again by then is no longer needed.
+   */
   private static final long FORGET_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private record Trouble(String problem, long atNanos) {}
@@ -58,12 +62,15 @@ final class ResolverCalls {
     this.serial = serial;
   }
 
-  /** A group whose last call has failed gets one call at a time. */
+  /**
+   * Returns whether another call to the group may start. A group whose last call failed gets one
+   * call at a time.
+   */
   boolean hasRoom(int group) {
     return running.getOrDefault(group, 0) < (troubles.containsKey(group) ? 1 : MAX_CALLS_PER_GROUP);
   }
 
-  /** Why the calls to some group fail at present. */
+  /** Returns why calls to some group are currently failing, or empty if none are. */
   Optional<String> trouble() {
     long now = ticker.nanoTime();
     troubles
@@ -75,7 +82,9 @@ final class ResolverCalls {
   }
 
   /**
-   * @param then gets the result only if the group has confirmed the step
+   * Sends a command to a group.
+   *
+   * @param then receives the result if the group confirmed the command, or empty otherwise
    */
   void step(int group, Command.Builder step, Consumer<Optional<CommandResult>> then) {
     CompletableFuture<ByteString> answer =
@@ -89,14 +98,16 @@ final class ResolverCalls {
           if (result.isEmpty() || result.get().getStatus() == Status.STATUS_OK) {
             then.accept(result);
           } else if (step.hasResolve()) {
-            // A large transaction takes many steps, and each one makes progress.
+            // Resolving a large transaction takes many commands, each of which makes progress. The
+            // result's number says how many slots are done.
             List<SlotLock> locks = step.getResolve().getLocksList();
             step.getResolveBuilder()
                 .clearLocks()
                 .addAllLocks(locks.subList((int) result.get().getNumber(), locks.size()));
             step(group, step, then);
           } else {
-            then.accept(Optional.empty()); // its lease lasts
+            // A large transaction cannot be aborted while its lease is valid.
+            then.accept(Optional.empty());
           }
         });
   }

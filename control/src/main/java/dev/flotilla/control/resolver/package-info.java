@@ -1,20 +1,23 @@
 /**
- * Ends the transactions whose coordinators have gone. Every node runs a {@link
+ * Recovery for two-phase commit: finishes the transactions whose coordinators have failed. As in
+ * Percolator, the group of a transaction's primary key stores the commit decision. Unlike in
+ * Percolator, this cleanup runs in the background: every node runs a {@link
  * dev.flotilla.control.resolver.LockResolver} for the groups that it leads.
  *
  * <pre>
- * it finds    step     goes to           effect
- * a lock      Abort    the anchor        returns the decision, or makes sure that there is none
- *             Resolve  the lock's group  applies the lock if the decision lists it, else drops it
- * a decision  Resolve  each listed slot  applies the lock, if it is still there
- *             Forget   the anchor        deletes the decision, once every Resolve is confirmed
+ * found       step     sent to            effect
+ * a lock      Abort    the primary group  returns the commit decision, or ensures there will be none
+ *             Resolve  the lock's group   commits the lock if the decision lists it, else drops it
+ * a decision  Resolve  each listed slot   commits the lock, if it still exists
+ *             Forget   the primary group  deletes the decision, once every Resolve is confirmed
  * </pre>
  *
- * <p>Every step may be repeated or late, and safety rests on no timeout: aborting a coordinator
- * that is only slow costs it an attempt. So a resolver remembers nothing that a successor needs,
- * and is safe beside the coordinator and beside other resolvers. When a step fails or is refused,
- * as during a move, the lock or the decision is still there, and the leader of the slot's owner
- * finds it again. Internal: may change at any time.
+ * <p>Every step may be repeated or delayed, and safety does not depend on timeouts: aborting the
+ * transaction of a coordinator that is merely slow only forces a retry. A resolver therefore keeps
+ * no state that a successor needs, and may run concurrently with the coordinator and with other
+ * resolvers. If a step fails or is rejected, for example during a slot migration, the lock or
+ * decision remains, and the leader of the group that owns the slot finds it again. This package is
+ * internal and may change at any time.
  */
 @NullMarked
 package dev.flotilla.control.resolver;

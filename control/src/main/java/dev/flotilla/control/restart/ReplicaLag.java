@@ -3,18 +3,22 @@ package dev.flotilla.control.restart;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 
-/** Whether a follower has caught up with its leader. Pure. */
+/** Determines from their status reports whether a follower has caught up with its leader. */
 public final class ReplicaLag {
-  /** In entries. Not 0, because writes continue, and two nodes answer at different moments. */
+  /**
+   * The tolerated lag in log entries. Some lag is normal, because writes continue and the two nodes
+   * report at different times.
+   */
   static final long MAX_LAG = 1_000;
 
   private ReplicaLag() {}
 
   /**
-   * Both must agree: the leader's record outlives the follower's process, and a follower does not
-   * know how long the leader's log is.
+   * Returns whether both reports show the follower as caught up. Neither suffices alone: the
+   * leader's progress record outlives the follower's process, and a follower does not know the
+   * length of the leader's log.
    *
-   * @param node the follower's
+   * @param node the follower's node id
    */
   public static boolean isCaughtUp(int node, ReplicaStatus follower, ReplicaStatus leader) {
     return follower.getLeader() != 0
@@ -24,7 +28,10 @@ public final class ReplicaLag {
             .anyMatch(peer -> peer.getNode() == node && keepsUp(peer, leader));
   }
 
-  /** A follower that waits for a snapshot may lack few entries and yet be minutes behind. */
+  /**
+   * Checks the replication state as well as the lag, because a follower that is waiting for a
+   * snapshot may lack few entries and still be minutes behind.
+   */
   private static boolean keepsUp(PeerProgress peer, ReplicaStatus leader) {
     long lag = leader.getLastIndex() - peer.getMatchIndex();
     return switch (peer.getState()) {

@@ -15,21 +15,25 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * One operator's access to the permit to restart a node. Each method is one attempt, blocks until
- * {@code meta} has answered, and may be repeated. It fails with the store's exception, wrapped in a
- * {@link java.util.concurrent.CompletionException}.
+ * One operator's handle on the restart permit, a cluster-wide lease that allows one node at a time
+ * to restart. Each method makes one attempt, blocks until the metadata group has responded, and may
+ * be retried. Exceptions of the store are wrapped in a {@link
+ * java.util.concurrent.CompletionException}.
  */
 public final class RestartPermit {
-  /** How often a holder that keeps running renews its permit. */
+  /** The interval at which a long-running holder renews the permit. */
   public static final Duration RENEWAL = Duration.ofSeconds(5);
 
   /**
-   * An expired permit is taken only after it was seen unchanged for this long. So a clock that is
-   * ahead cannot take it from a holder that renews it.
+   * How long an expired permit must be observed unchanged before it is taken over. This prevents a
+   * process whose clock is ahead from taking the permit from a holder that still renews it.
    */
   static final long SILENCE_MILLIS = 3 * RENEWAL.toMillis();
 
-  /** Either the restart that has the permit now, or why there is none. */
+  /**
+   * The result of requesting the permit: either the restart that now holds it, or the reasons for
+   * denial.
+   */
   public record Answer(Optional<Restart> restart, List<String> obstacles) {
     static Answer no(List<String> obstacles) {
       return new Answer(Optional.empty(), obstacles);
@@ -45,9 +49,11 @@ public final class RestartPermit {
   private long seenSinceMillis;
 
   /**
-   * @param views asks the nodes anew at each call
-   * @param holder the operator, as others are told
-   * @param token a random number
+   * Creates a handle.
+   *
+   * @param views polls the nodes again on each call
+   * @param holder the operator's name, which is shown to other operators
+   * @param token a random number that identifies this holder
    */
   public RestartPermit(
       StateStore store,
@@ -62,12 +68,15 @@ public final class RestartPermit {
     this.token = token;
   }
 
-  /** The restart that was started and not ended, by anybody. */
+  /** Returns the restart that any operator has started and not ended. */
   public Optional<Restart> current() {
     return store.read().join().restart();
   }
 
-  /** Why the node must not stop now; empty when it may. Reserves nothing. */
+  /**
+   * Returns the reasons why the node must not stop now, or an empty list if it may. The permit is
+   * not acquired.
+   */
   public List<String> check(int node, boolean allowDowntime) {
     ClusterState state = store.read().join();
     return state
@@ -77,9 +86,9 @@ public final class RestartPermit {
   }
 
   /**
-   * Takes the permit, if the node may stop now.
+   * Acquires the permit if the node may stop now.
    *
-   * @param validity after which others may take it, unless it is renewed
+   * @param validity the time after which others may take the permit, unless it is renewed
    */
   public Answer take(int node, boolean allowDowntime, Duration validity) {
     ClusterState state = store.read().join();
@@ -122,19 +131,20 @@ public final class RestartPermit {
     return state.restart(now).isEmpty() && now - seenSinceMillis >= SILENCE_MILLIS;
   }
 
-  /** Extends the permit of a restart. Returns false when that restart no longer has it. */
+  /** Extends the permit, or returns false if the given restart no longer holds it. */
   public boolean renew(Restart restart, Duration validity) {
     long expiry = wallMillis.getAsLong() + validity.toMillis();
     return replace(restart, stored -> stored.toBuilder().setExpiresAtMillis(expiry).build());
   }
 
-  /** Gives the permit of a restart back. Leaves that of a later restart alone. */
+  /** Releases the permit if the given restart still holds it. */
   public void release(Restart restart) {
     var _ = replace(restart, _ -> Restart.getDefaultInstance());
   }
 
   private boolean replace(Restart restart, Function<Restart, Restart> next) {
-    // Only a renewal of the same restart can come between, so a few attempts are enough.
+    // Only a renewal of the same restart can conflict with this write, so a few attempts are
+    // enough.
     for (int attempt = 0; attempt < 5; attempt++) {
       ClusterState state = store.read().join();
       Restart stored = state.restart().orElse(Restart.getDefaultInstance());

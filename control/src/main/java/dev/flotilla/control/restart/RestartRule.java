@@ -14,13 +14,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Whether a node may stop now, and whether it is back. Pure. */
+/**
+ * The safety checks of a rolling restart: whether a node may stop now, and whether it has caught up
+ * after restarting. The checks perform no I/O.
+ */
 public record RestartRule(ClusterView view) {
   /**
-   * Why the node must not stop now; empty when it may. Each of its groups needs a leader, members
-   * that are not changing, and a majority of other voters that have caught up.
+   * Returns the reasons why the node must not stop now, or an empty list if it may. Each of the
+   * node's groups needs a leader, a stable membership, and a majority formed by other voters that
+   * have caught up.
    *
-   * @param allowDowntime whether a group that can never spare a voter may wait for this one
+   * @param allowDowntime whether a group that is too small to ever spare a voter may be unavailable
+   *     during the restart
    */
   public List<String> obstacles(int node, ClusterState state, boolean allowDowntime) {
     List<String> obstacles = new ArrayList<>();
@@ -42,7 +47,8 @@ public record RestartRule(ClusterView view) {
     if (group.leader() == null) {
       return Optional.of(group.name() + " has no leader");
     }
-    // A change that waits for a node that is down must not keep that node from starting.
+    // A membership change that is waiting for a stopped node must not prevent that node from
+    // starting.
     if (answers(node) && (spec.hasReplicaMove() || isChanging(group))) {
       return Optional.of("the members of " + group.name() + " are changing");
     }
@@ -70,7 +76,9 @@ public record RestartRule(ClusterView view) {
             && leader.replica().getMembersList().stream().anyMatch(it -> it.getPromote()));
   }
 
-  /** The groups that cannot serve without the node, however healthy the others are. */
+  /**
+   * Returns the groups that have no quorum without the node, even if all other voters are healthy.
+   */
   public List<String> groupsThatNeed(int node) {
     return view.groups().stream().filter(group -> needs(group, node)).map(Group::name).toList();
   }
@@ -84,7 +92,6 @@ public record RestartRule(ClusterView view) {
     return group.voters().size() / 2 + 1;
   }
 
-  /** The groups that the node leads. */
   public List<String> groupsLedBy(int node) {
     return view.groups().stream()
         .filter(group -> group.member(node).filter(it -> it.equals(group.leader())).isPresent())
@@ -92,9 +99,13 @@ public record RestartRule(ClusterView view) {
         .toList();
   }
 
-  /** What a voter lacks to be relied on, as in {@code is behind}; empty when it lacks nothing. */
+  /**
+   * Returns why a voter cannot be relied on, such as {@code is behind}, or an empty string if it
+   * can.
+   */
   private static String lack(Member member, Group group) {
-    // Each must answer itself. The leader's recent contact may be with a process that has ended.
+    // Each voter must respond directly, because the leader's recent contact may have been with a
+    // process that has since exited.
     if (!member.node().answers()) {
       return "does not answer";
     }
@@ -116,7 +127,9 @@ public record RestartRule(ClusterView view) {
     return caughtUp ? "" : "is behind";
   }
 
-  /** Why a restart is not over, as in {@code is behind in g1}; empty when it is. */
+  /**
+   * Returns why the restart is not complete, such as {@code is behind in g1}, or empty if it is.
+   */
   public Optional<String> whyNotBack(Restart restart) {
     int id = restart.getNode();
     if (!answers(id)) {
@@ -137,10 +150,13 @@ public record RestartRule(ClusterView view) {
     return Optional.empty();
   }
 
-  /** In a container, every process of a node has the same id. */
+  /**
+   * Returns whether the node's process has been replaced. Uptime is checked too, because in a
+   * container the new process has the same pid.
+   */
   private boolean isNewProcess(NodeStatus status, Restart restart) {
     long sinceBegin = Math.max(0, view.atMillis() - restart.getStartedAtMillis());
-    // Half of the old uptime is a margin for slow answers and for two clocks.
+    // Half of the old uptime serves as a margin for slow responses and clock skew.
     return status.getPid() != restart.getPid()
         || status.getUptimeMillis() < sinceBegin + restart.getUptimeMillis() / 2;
   }

@@ -1,13 +1,14 @@
 /**
- * Decides when a node may be restarted, and when it is back.
+ * Rolling restart coordination: decides when a node may be restarted, and when it has caught up
+ * again.
  *
- * <p>{@link dev.flotilla.control.restart.RestartRule} judges a view of the cluster. Two operators
- * could both get its yes for different nodes, so a yes counts only with the permit, one record in
- * {@code meta} that is written by comparison ({@link dev.flotilla.control.restart.RestartPermit}).
- * The record is read before the view is taken. So no other restart can have started in between,
- * even one that has ended since.
+ * <p>{@link dev.flotilla.control.restart.RestartRule} checks a view of the cluster. Two operators
+ * could both pass that check for different nodes, so a restart also needs the {@link
+ * dev.flotilla.control.restart.RestartPermit}, a single record in the metadata group that is
+ * written by compare-and-set. The record is read before the view is taken. A successful write
+ * therefore proves that no other restart began in between, even one that has since ended.
  *
- * <p>The record is an ordinary key, so all of this works with nodes of earlier releases.
+ * <p>The record is an ordinary key, so the protocol also works with nodes of earlier releases.
  */
 @NullMarked
 package dev.flotilla.control.restart;

@@ -14,15 +14,16 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * The consistent-hash ring (Karger et al., 1997): a circle of 2^64 positions on which groups own
- * arcs.
+ * The consistent-hash ring (Karger et al., 1997) that assigns slots to groups: a circle of 2^64
+ * positions on which groups own arcs.
  *
- * <p>All balancers and launchers must compute the same placement, so it is a fixed format:
+ * <p>All processes must compute the same assignment, so the algorithm is a fixed format:
  *
  * <ul>
- *   <li>A group has {@code 256 x weight} virtual nodes, unless {@code meta} records another number.
- *       The position of number {@code i}, from 0, is the XXH3-64 (seed 0) of the UTF-8 bytes of
- *       {@code name#i}, with the number in decimal: {@code g1#0}, {@code g1#1}, ...
+ *   <li>A group has {@code 256 x weight} virtual nodes, unless {@link RingGroup#points} overrides
+ *       that number. The position of virtual node {@code i}, counted from 0, is the XXH3-64 (seed
+ *       0) of the UTF-8 bytes of {@code name#i}, with the number in decimal: {@code g1#0}, {@code
+ *       g1#1}, ...
  *   <li>The position of a slot is the XXH3-64 (seed 0) of its number in decimal ASCII digits:
  *       {@code 0} ... {@code 16383}.
  *   <li>Positions are compared as unsigned numbers. A slot belongs to the first virtual node at or
@@ -54,7 +55,7 @@ public final class Ring {
     }
   }
 
-  /** The table in which each slot is where the ring of these groups places it. */
+  /** Returns the slot table that the ring of the given groups produces. */
   public static SlotTable table(List<RingGroup> groups, long epoch) {
     Ring ring = new Ring(groups);
     return SlotTable.ofOwners(

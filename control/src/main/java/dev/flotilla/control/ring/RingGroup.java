@@ -1,12 +1,13 @@
 package dev.flotilla.control.ring;
 
 /**
- * A group on the ring.
+ * A Raft group's entry on the consistent-hash ring that assigns slots.
  *
- * @param id 1 or more
- * @param name the hashed name; a group keeps its positions as long as it keeps its name
- * @param weight multiplies the 256 virtual nodes, 1..100
- * @param points the number of its virtual nodes, if the planner has changed it; otherwise 0
+ * @param id the group's id, at least 1
+ * @param name the name from which the group's positions are hashed, so they are stable as long as
+ *     the name is
+ * @param weight the multiplier for the default of 256 virtual nodes, from 1 to 100
+ * @param points the number of virtual nodes if automatic rebalancing has overridden it, otherwise 0
  */
 public record RingGroup(int id, String name, int weight, int points) {
   public static final int MAX_WEIGHT = 100;

@@ -7,49 +7,55 @@ import dev.flotilla.proto.source.v1.RecordReply;
 import java.time.Duration;
 
 /**
- * What a backup reads from a cluster. Thread-safe. Each call follows changes of leaders and retries
- * for a limited time.
+ * The interface through which a backup reads from a cluster. Each call follows leader changes and
+ * retries for a limited time. Thread-safe.
  *
- * <p>A backup takes the lease, so that the nodes keep their logs. Then it takes a checkpoint of
- * each group, a cut, and the log from each checkpoint to the cut. A group of the cut that has no
- * checkpoint yet needs one, and then a later cut.
+ * <p>A backup first acquires the lease for its target (storage location), so that the nodes retain
+ * their logs. It then takes a checkpoint of each group and a consistent cut (one log position per
+ * group), and reads the log from each checkpoint up to the cut. If the cut includes a group that
+ * has no checkpoint yet, the backup needs that checkpoint and then a later cut.
  */
 public interface ClusterSource extends AutoCloseable {
 
-  /** The cluster's name, level and groups. A cut may have newer groups. */
+  /**
+   * Returns the cluster's name, feature level (cluster-wide format version) and groups. A cut may
+   * include groups that were added later.
+   */
   ClusterLayout layout() throws SourceException;
 
-  /** The record of backups and {@code meta}'s time, read linearizably. */
+  /** Reads the cluster's record of backups and the metadata group's time, linearizably. */
   RecordReply record() throws SourceException;
 
   /**
-   * Becomes the one writer of a target. From now on the nodes keep the entries that it lacks.
+   * Acquires the exclusive lease to write to a target. From then on, the nodes retain the log
+   * entries that the target lacks.
    *
-   * @param target its name, at most 1,024 characters
-   * @param name tells an operator who has the lease
-   * @param ttl how long the lease lasts without a renewal, from a second to ten minutes
-   * @throws SourceException {@code LEASE_TAKEN} at once, naming the other writer
+   * @param target the target's name, at most 1,024 characters
+   * @param name identifies the lease holder to operators
+   * @param ttl how long the lease lasts without a renewal, from one second to ten minutes
+   * @throws SourceException with {@code LEASE_TAKEN} and the holder's name, without waiting, if
+   *     another writer holds the lease
    */
   WriterLease acquire(String target, String name, Duration ttl) throws SourceException;
 
-  /** Takes a cut that begins after this call. Pauses longer after each void one. */
+  /** Takes a cut at an instant after this call began, retrying failed attempts with backoff. */
   Cut cut() throws SourceException;
 
   /**
-   * Takes a checkpoint, on a follower if possible. It has all that any replica which answers knows
-   * to be committed.
+   * Takes a checkpoint, on a follower if possible. The checkpoint includes every entry that any
+   * reachable replica knows to be committed.
    *
-   * @param preferredNode the node of the group's last checkpoint, whose files are largely the same;
-   *     0 = none
+   * @param preferredNode the node of the group's previous checkpoint, whose files will be largely
+   *     unchanged, or 0 for no preference
    */
   SourceCheckpoint checkpoint(int group, int preferredNode) throws SourceException;
 
   /**
-   * Reads committed entries, from the leader, or from any replica if the leader lacks them or there
-   * is none. Does not wait for new ones.
+   * Reads committed entries without waiting for new ones. The entries come from the leader, or from
+   * any replica if there is no leader or it lacks them.
    *
-   * @param maxBytes at most 4 MiB
-   * @throws SourceException {@code COMPACTED} when no replica that answers has the first entry
+   * @param maxBytes the page size, at most 4 MiB
+   * @throws SourceException with {@code COMPACTED} if no reachable replica has the first entry
    */
   LogPage readLog(int group, long fromIndex, int maxBytes) throws SourceException;
 

@@ -21,7 +21,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The file of {@code etcdctl snapshot save}: a checkpoint of one group.
+ * Reads and writes the file that {@code etcdctl snapshot save} downloads, which contains a
+ * checkpoint of one group.
  *
  * <pre>
  * 16 bytes  "FlotillaSnapshot"
@@ -30,10 +31,11 @@ import java.util.regex.Pattern;
  *           EtcdSnapshotHeader
  *           the checkpoint's files, in the header's order
  *           zeros up to a multiple of 512 bytes
- * 32 bytes  SHA-256 of all before
+ * 32 bytes  SHA-256 of all preceding bytes
  * </pre>
  *
- * etcd's client takes a size of 32 bytes more than a multiple of 512 as the sign of a whole file.
+ * The padding is needed because etcd's client considers a file complete only if its size is a
+ * multiple of 512 plus 32 bytes.
  */
 public final class EtcdSnapshotFile {
   public static final int VERSION = 1;
@@ -45,10 +47,10 @@ public final class EtcdSnapshotFile {
   private static final int PART_BYTES = 64 << 20;
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** The names become paths, so they must not lead anywhere else. */
+  /** The valid file names. Names are used as paths, so the pattern must prevent path traversal. */
   private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,199}");
 
-  /** Opens each file of the checkpoint for writing. The reader closes it. */
+  /** Creates the files of an unpacked checkpoint. {@link #unpack} closes each stream. */
   public interface Destination {
     OutputStream create(String name) throws IOException;
   }
@@ -72,7 +74,10 @@ public final class EtcdSnapshotFile {
     return Math.floorMod(-contentBytes(header), BLOCK_BYTES);
   }
 
-  /** Writes {@link #sizeBytes} bytes. The header has the description of this checkpoint. */
+  /**
+   * Writes the file, which has {@link #sizeBytes} bytes. The header must describe the given
+   * checkpoint.
+   */
   public static void write(EtcdSnapshotHeader header, SourceCheckpoint checkpoint, OutputStream to)
       throws IOException {
     MessageDigest digest = sha256();
@@ -90,16 +95,17 @@ public final class EtcdSnapshotFile {
     to.write(digest.digest());
   }
 
-  /** Whether the stream begins as such a file does, whatever its version. */
+  /** Returns whether the stream starts with the magic bytes, regardless of the format version. */
   public static boolean begins(InputStream in) throws IOException {
     return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC);
   }
 
   /**
-   * Reads a whole file. What it has written may be used only if it returns, because the checksum
-   * comes last.
+   * Extracts a whole file. The output may be used only if this method returns normally, because the
+   * checksum is verified last.
    *
-   * @throws IOException with a message that continues the file's name, as in "is cut short"
+   * @throws IOException with a message that is meant to follow the file's name, such as "is cut
+   *     short"
    */
   public static EtcdSnapshotHeader unpack(InputStream from, Destination files) throws IOException {
     MessageDigest digest = sha256();
@@ -125,9 +131,9 @@ public final class EtcdSnapshotFile {
   }
 
   /**
-   * Reads only the beginning, which no checksum has confirmed.
+   * Reads only the header, without verifying the checksum.
    *
-   * @throws IOException as {@link #unpack} does
+   * @throws IOException with the same kind of message as {@link #unpack}
    */
   public static EtcdSnapshotHeader readHeader(InputStream from) throws IOException {
     DataInputStream in = new DataInputStream(from);
@@ -156,6 +162,10 @@ public final class EtcdSnapshotFile {
     }
   }
 
+  /**
+   * Rejects a header with invalid files, or with a feature level (the cluster-wide format version)
+   * from a later release.
+   */
   private static EtcdSnapshotHeader checked(EtcdSnapshotHeader header) throws IOException {
     if (header.getLevel() > Levels.NEWEST) {
       throw new IOException(

@@ -10,7 +10,10 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.function.Function;
 
-/** A checkpoint on a node, which is told regularly that it is still wanted. */
+/**
+ * A checkpoint on a remote node, read over gRPC for a backup. Periodic keep-alive calls pin the
+ * checkpoint on the node until this object is closed.
+ */
 final class GrpcCheckpoint implements SourceCheckpoint {
   private static final Duration KEEP_EVERY = Duration.ofSeconds(10);
   private static final Duration READ = Duration.ofSeconds(30);

@@ -28,30 +28,42 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster over gRPC. It finds nodes that were added later, and connects on first use. */
+/**
+ * The gRPC client through which a backup reads checkpoints, log entries and consistent cuts (one
+ * log position per group). The client connects on first use, and discovers nodes beyond its seed
+ * addresses.
+ */
 public final class GrpcClusterSource implements ClusterSource {
   private static final Duration PATIENCE = Duration.ofSeconds(15);
   private static final Duration CALL = Duration.ofSeconds(10);
 
-  /** A checkpoint waits for a flush of the state. */
+  /** The timeout for opening a checkpoint, which has to wait for the state machine to flush. */
   private static final Duration CHECKPOINT = Duration.ofMinutes(1);
 
-  /** A follower learns of a commit with the next heartbeat, so it is asked more than once. */
+  /**
+   * The number of attempts that try only the preferred replica. Several are needed because a
+   * follower learns of a commit only with the next heartbeat.
+   */
   private static final int ATTEMPTS_AT_FIRST_CHOICE = 6;
 
   private final SourceNodes nodes;
   private final Duration patience;
 
   /**
-   * @param seeds gRPC addresses of some of the nodes
-   * @param network with the caller's certificate, if the cluster has TLS; the caller closes it
+   * Creates a client.
+   *
+   * @param seeds the gRPC addresses of some of the nodes
+   * @param network the transport, with the caller's certificate if the cluster uses TLS; the caller
+   *     closes it
    */
   public GrpcClusterSource(String clusterId, Collection<String> seeds, Network network) {
     this(clusterId, seeds, network, PATIENCE);
   }
 
   /**
-   * @param patience for how long a call is repeated
+   * Creates a client with a custom retry timeout.
+   *
+   * @param patience how long a failing call is retried
    */
   public GrpcClusterSource(
       String clusterId, Collection<String> seeds, Network network, Duration patience) {
@@ -88,9 +100,9 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   /**
-   * Makes the cluster forget a target, if it knows it.
+   * Removes a target (backup storage location) from the cluster's records, if present.
    *
-   * @throws SourceException {@code LEASE_TAKEN} while it has a writer
+   * @throws SourceException with {@code LEASE_TAKEN} while a writer holds the target's lease
    */
   public void retire(String target) throws SourceException {
     UpdateRecordRequest request =
@@ -132,7 +144,8 @@ public final class GrpcClusterSource implements ClusterSource {
         patience,
         attempt -> {
           List<Located> replicas = replicasOf(nodes.survey(attempt), group);
-          // Fixed by the first survey: under load a follower never has the newest commit.
+          // The first poll fixes the required index, because under load a follower never has the
+          // very latest commit.
           minIndex.compareAndSet(
               0, replicas.stream().mapToLong(r -> r.replica().getCommitIndex()).max().orElse(0));
           List<Located> choices =
@@ -186,7 +199,10 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   /**
-   * @param surveyIsNew only then is it certain that no other replica could be asked
+   * Reads a log page from the first replica that can serve it.
+   *
+   * @param surveyIsNew whether the replica list was just refreshed; only then is compaction
+   *     reported as final, because a stale list may omit a replica that has the entries
    */
   private LogPage page(List<Located> replicas, ReadLogRequest request, boolean surveyIsNew)
       throws InterruptedException {
@@ -199,7 +215,8 @@ public final class GrpcClusterSource implements ClusterSource {
         if (!page.getFromLeader()) {
           nodes.forget();
         }
-        // A replica that is behind another's compaction would look like the end of the log.
+        // Once a replica has reported compaction, an empty page indicates a lagging replica and not
+        // the end of the log.
         if (compacted == null || page.getEntriesCount() > 0) {
           return page;
         }

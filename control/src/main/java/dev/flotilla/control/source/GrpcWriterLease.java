@@ -10,7 +10,11 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** A writer's lease in {@code meta}. It counts from when a renewal was sent (H4). */
+/**
+ * The lease to write to a backup target (storage location), stored in the metadata group and
+ * renewed over gRPC. The lease's validity is measured from when a renewal was sent, not from when
+ * its reply arrived (H4 in docs/internals/hazards.md).
+ */
 final class GrpcWriterLease implements WriterLease {
   private static final Duration RELEASE_PATIENCE = Duration.ofSeconds(2);
 
@@ -30,7 +34,7 @@ final class GrpcWriterLease implements WriterLease {
   /**
    * Acquires the lease.
    *
-   * @param identity the target, name, token and TTL
+   * @param identity a request template with the target, the writer's name and token, and the TTL
    */
   GrpcWriterLease(Updates updates, UpdateRecordRequest identity, Duration patience)
       throws SourceException {
@@ -50,7 +54,7 @@ final class GrpcWriterLease implements WriterLease {
     long sentNanos = System.nanoTime();
     try {
       RecordReply reply = updates.send(request.build(), patience);
-      // The time of meta may run an eighth faster than a clock.
+      // The metadata group's clock may run up to one eighth faster than real time.
       validUntilNanos.accumulateAndGet(sentNanos + ttl.toNanos() * 7 / 8, Math::max);
       return reply;
     } catch (SourceException e) {
@@ -71,6 +75,9 @@ final class GrpcWriterLease implements WriterLease {
     return extend(step(Step.STEP_RENEW).setProgress(progress));
   }
 
+  /**
+   * Starts a new generation (a distinct history of the cluster) if the given one is still current.
+   */
   @Override
   public BackupRecord leaveGeneration(long generation) throws SourceException {
     return extend(step(Step.STEP_RENEW).setLeaveGeneration(generation)).getRecord();

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the nodes said about themselves at one time.
+ * The result of polling all nodes for their status and their copy of the layout (the cluster's
+ * groups, members and slots). A backup uses the result to locate leaders and replicas.
  *
- * @param answers at least one, and one per node
+ * @param answers one response per reachable node; never empty
  */
 record NodeSurvey(List<Answer> answers) {
   private static final String META = "meta";
@@ -28,7 +29,10 @@ record NodeSurvey(List<Answer> answers) {
     }
   }
 
-  /** The working replicas of a group: the leader first, then those that have applied most. */
+  /**
+   * Returns the group's replicas that have not failed: the leader first, and then the others by
+   * descending applied index.
+   */
   List<Located> replicasOf(int group) {
     return answers.stream()
         .flatMap(node ->
@@ -61,7 +65,10 @@ record NodeSurvey(List<Answer> answers) {
                 .orElseThrow());
   }
 
-  /** Whether the leader of {@code meta} knows no such group, and no node has it. */
+  /**
+   * Returns whether the group is known not to exist, because the metadata group's leader does not
+   * list it and no node hosts it.
+   */
   boolean lacks(int group) {
     return metaLeader().isPresent()
         && replicasOf(group).isEmpty()

@@ -9,10 +9,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Remote bytes as a stream. It asks for several pieces at once, so that they share a round trip.
+ * An input stream over remote bytes with read-ahead. Several chunks are fetched concurrently, so
+ * that their round trips overlap.
  */
 final class PiecewiseStream extends InputStream {
-  /** Called on several threads at once. */
+  /** Fetches a range of the bytes. Called concurrently from several threads. */
   interface Pieces {
     ByteString fetch(int from, int length) throws SourceException;
   }
@@ -26,7 +27,9 @@ final class PiecewiseStream extends InputStream {
   private int asked;
 
   /**
-   * @param width how many pieces are asked for and not yet begun
+   * Creates a stream.
+   *
+   * @param width the maximum number of chunks that are requested but not yet being read
    */
   PiecewiseStream(int length, int pieceBytes, int width, Pieces pieces) {
     this.length = length;
@@ -56,7 +59,7 @@ final class PiecewiseStream extends InputStream {
         asked += count;
       }
       if (!coming.isEmpty()) {
-        // A piece that has failed stays first, so that no later read skips it.
+        // A failed chunk stays at the head of the queue, so that a later read cannot skip it.
         piece = await(coming.getFirst()).newInput();
         coming.removeFirst();
       }

@@ -4,7 +4,10 @@ import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 
-/** Renews something on a thread of its own, whatever its owner is waiting for. */
+/**
+ * Periodically renews a backup's lease or checkpoint on a separate thread, so that renewals
+ * continue while the owner is blocked.
+ */
 final class Renewal implements AutoCloseable {
   interface Step {
     void run() throws SourceException;
@@ -12,7 +15,10 @@ final class Renewal implements AutoCloseable {
 
   private final PeriodicTask task = Tasks.PROCESS.named("backup-renewal");
 
-  /** Ends by itself after a failure that no later attempt can mend, which its owner then meets. */
+  /**
+   * Starts renewing. Renewal stops if the lease or checkpoint is permanently lost, which the owner
+   * discovers on its next call.
+   */
   Renewal(Duration period, Step step) {
     task.repeat(period, () -> renew(step));
   }
@@ -29,7 +35,10 @@ final class Renewal implements AutoCloseable {
     }
   }
 
-  /** Stops, and tries a last step, also on a thread that is being interrupted. */
+  /**
+   * Stops renewing and attempts a final action, such as a release, even if the current thread is
+   * interrupted.
+   */
   void end(Step last) {
     close();
     boolean interrupted = Thread.interrupted();

@@ -6,19 +6,22 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The files of one replica's state, pinned on its node until this is closed. Thread-safe. */
+/**
+ * A checkpoint that a backup reads: the files of one replica's state, pinned on its node until this
+ * object is closed. Thread-safe.
+ */
 public interface SourceCheckpoint extends AutoCloseable {
 
-  /** A range of a file. An empty file has one part, of length 0. */
+  /** A byte range of a file. An empty file has one part, of length 0. */
   record Part(String file, long offset, int length) {}
 
-  /** The node, position, state hash and files. */
+  /** Returns the checkpoint's node, log position, state hash and file list. */
   OpenedCheckpoint description();
 
   /**
-   * Divides the files, in order.
+   * Splits the files into parts, in order.
    *
-   * @param maxBytes at most 64 MiB
+   * @param maxBytes the maximum size of a part, at most 64 MiB
    */
   default List<Part> parts(int maxBytes) {
     List<Part> parts = new ArrayList<>();
@@ -33,11 +36,15 @@ public interface SourceCheckpoint extends AutoCloseable {
     return parts;
   }
 
-  /** Computed by the node, so that a part which the caller has already need not be read. */
+  /**
+   * Returns the part's hash. The node computes it, so the caller can skip downloading a part that
+   * it already has.
+   */
   ByteString sha256(Part part) throws SourceException;
 
   /**
-   * Fetches a few megabytes ahead, so close it. The stream fails with a {@link SourceException}.
+   * Opens the part for reading. The stream reads a few megabytes ahead and must be closed. Failed
+   * reads throw {@link SourceException}.
    */
   InputStream read(Part part);
 

@@ -2,24 +2,37 @@ package dev.flotilla.control.source;
 
 import java.io.IOException;
 
-/** A call of a {@link ClusterSource} has failed. The message is a sentence for an operator. */
+/**
+ * Thrown if a backup's call to a {@link ClusterSource} fails. The message is a sentence for an
+ * operator.
+ */
 public final class SourceException extends IOException {
   private static final long serialVersionUID = 1L;
 
   public enum Reason {
-    /** No node could answer in time. A later call may succeed. */
+    /** No node responded in time. A later call may succeed. */
     UNAVAILABLE,
-    /** The certificate, the cluster's name or level, or the request is wrong. */
+    /**
+     * The call was rejected because of a wrong certificate, cluster name or feature level
+     * (cluster-wide version), or an invalid request.
+     */
     REFUSED,
-    /** The entries are gone, so the archive has a gap and needs a new checkpoint. */
+    /**
+     * The log entries have been compacted, so the log archive has a gap and needs a new checkpoint.
+     */
     COMPACTED,
     /** The cluster has removed the group, or never had it. */
     NO_SUCH_GROUP,
-    /** The node has released the checkpoint, as after a restart. Take a new one. */
+    /**
+     * The node has released the checkpoint, for example because it restarted. The caller must take
+     * a new one.
+     */
     CHECKPOINT_LOST,
-    /** Another writer has the lease. */
+    /** Another writer holds the lease on the backup location. */
     LEASE_TAKEN,
-    /** Another writer has had the lease since the caller took it. The caller must stop writing. */
+    /**
+     * Another writer has held the lease since the caller acquired it. The caller must stop writing.
+     */
     LEASE_LOST
   }
 

@@ -32,21 +32,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The connections to a cluster's nodes, and which replicas they have. Thread-safe. */
+/**
+ * Manages a backup client's connections to the nodes, and polls the nodes to discover the cluster's
+ * members and the locations of their replicas. Thread-safe.
+ */
 final class SourceNodes implements AutoCloseable {
   private static final Duration SURVEY = Duration.ofSeconds(3);
 
-  /** After the first answer, the first survey of a call waits this long for slower nodes. */
+  /**
+   * How long a poll waits for slower nodes after the first response. Each retry of a call extends
+   * the wait by the same amount.
+   */
   private static final Duration GRACE = Duration.ofMillis(300);
 
   /**
-   * How many reads of each kind one node gets at once. A node refuses more than 16 calls, and a
-   * checkpoint that it sends slowly must not hold up the log.
+   * The kinds of read, each with its own limit of concurrent calls per node. A node rejects more
+   * than 16 concurrent calls, and a slow checkpoint transfer must not block log reads.
    */
   enum Reads {
     LOG(8),
 
-    /** With a megabyte each, they fill the connection's window. */
+    /** Four reads of one megabyte each fill the connection's flow-control window. */
     CHECKPOINT(4);
 
     final int limit;
@@ -81,7 +87,7 @@ final class SourceNodes implements AutoCloseable {
     return BackupSourceGrpc.newBlockingStub(channel(address)).withDeadlineAfter(timeout);
   }
 
-  /** Waits until the node has room for the call. Its timeout begins then. */
+  /** Runs a read once the node's concurrency limit allows it. The timeout starts only then. */
   <T> T read(
       String address, Reads kind, Duration timeout, Function<BackupSourceBlockingStub, T> call)
       throws InterruptedException {
@@ -95,7 +101,7 @@ final class SourceNodes implements AutoCloseable {
     }
   }
 
-  /** The last survey for the first attempt of a call, and a new one for each later attempt. */
+  /** Returns the cached topology for a call's first attempt, and polls again for each retry. */
   NodeSurvey known(int attempt) throws InterruptedException {
     NodeSurvey known = last;
     return known == null || attempt > 0 ? survey(attempt) : known;
@@ -106,7 +112,9 @@ final class SourceNodes implements AutoCloseable {
   }
 
   /**
-   * @throws StatusRuntimeException when no node answers
+   * Polls all nodes, including newly discovered ones, and caches the result.
+   *
+   * @throws StatusRuntimeException if no node responds
    */
   NodeSurvey survey(int attempt) throws InterruptedException {
     Set<String> asked = addresses();
@@ -170,7 +178,7 @@ final class SourceNodes implements AutoCloseable {
   private Reply ask(String address) {
     try {
       ManagedChannel channel = channel(address);
-      // Reconnects at once instead of after gRPC's exponential back-off.
+      // Reconnect immediately instead of waiting for gRPC's exponential backoff.
       channel.resetConnectBackoff();
       ClusterLayout layout =
           ClientGrpc.newBlockingStub(channel)

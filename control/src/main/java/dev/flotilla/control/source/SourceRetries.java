@@ -8,14 +8,19 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Repeats a call with growing pauses, until it succeeds, is refused, or its time is up. */
+/**
+ * Retries a backup's gRPC call with exponential backoff until the call succeeds, fails permanently
+ * or times out.
+ */
 final class SourceRetries {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
   interface Call<T> {
     /**
-     * @param attempt from 0
+     * Makes one attempt.
+     *
+     * @param attempt the attempt's number, starting at 0
      */
     T run(int attempt) throws SourceException, InterruptedException;
   }
@@ -23,8 +28,10 @@ final class SourceRetries {
   private SourceRetries() {}
 
   /**
-   * @param purpose completes "Cannot ..."
-   * @param patience after which no further attempt starts
+   * Runs the call with retries.
+   *
+   * @param purpose a verb phrase that completes the error message "Cannot ..."
+   * @param patience the time after which a failed attempt is no longer retried
    */
   static <T> T run(String purpose, Duration patience, Call<T> call) throws SourceException {
     long endNanos = System.nanoTime() + patience.toNanos();
@@ -54,7 +61,7 @@ final class SourceRetries {
     return Status.UNAVAILABLE.withDescription(why).asRuntimeException();
   }
 
-  /** Empty when another attempt may succeed. */
+  /** Returns the reason if the status is a permanent failure, or empty if a retry may succeed. */
   private static Optional<Reason> refusal(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, FAILED_PRECONDITION, INVALID_ARGUMENT, UNIMPLEMENTED ->

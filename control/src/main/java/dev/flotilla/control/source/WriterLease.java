@@ -4,40 +4,46 @@ import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.BackupRecord;
 import dev.flotilla.proto.source.v1.RecordReply;
 
-/** The right to write to a target. It renews itself until it is closed. Thread-safe. */
+/**
+ * The exclusive lease to write to a target (backup storage location). The lease is renewed
+ * automatically until it is closed. Thread-safe.
+ */
 public interface WriterLease extends AutoCloseable {
 
   /**
-   * The record when the lease was taken, with the generation and what the last writer left
-   * restorable.
+   * Returns the cluster's backup record as of the lease's acquisition. The record has the previous
+   * writer's newest restorable point and the generation (the id of the cluster's current history,
+   * which a restore changes).
    */
   BackupRecord record();
 
   /**
-   * Tells the nodes which entries they may compact, and the newest restorable point.
+   * Reports the newest restorable point, and which log entries the nodes may compact.
    *
-   * @throws SourceException {@code LEASE_LOST} when another writer has taken the lease
+   * @throws SourceException with {@code LEASE_LOST} if another writer has taken the lease
    */
   RecordReply report(ArchiveProgress progress) throws SourceException;
 
   /**
-   * Begins a generation that descends from this one, unless the cluster has left it already. Nodes
-   * of release 0.3 stay in it.
+   * Starts a new generation that descends from the given one, unless the cluster has already left
+   * it. Nodes of release 0.3 ignore the request.
    *
-   * @return the record afterwards
+   * @return the updated record
    */
   BackupRecord leaveGeneration(long generation) throws SourceException;
 
   /**
-   * Checks, without a call, that no other writer can have the lease. Do so before a delete.
+   * Checks locally, without an RPC, that no other writer can hold the lease. Call this before
+   * deleting from the target.
    *
-   * @throws SourceException {@code LEASE_LOST}, or {@code UNAVAILABLE} while it cannot be renewed
+   * @throws SourceException with {@code LEASE_LOST}, or with {@code UNAVAILABLE} while the lease
+   *     cannot be renewed
    */
   void check() throws SourceException;
 
   /**
-   * Gives the lease up; if that fails, it expires. If the last report was continuous, the nodes
-   * keep their logs for a successor for some minutes.
+   * Releases the lease, or lets it expire if that fails. If the last report indicated continuous
+   * log archiving, the nodes retain their logs for some minutes for the next writer.
    */
   @Override
   void close();

@@ -1,6 +1,8 @@
 /**
- * A cluster as a backup sees it: cuts, checkpoints, the log and the writer's lease, over gRPC. Its
- * calls block. The backup agent uses all of it, and a balancer the checkpoints.
+ * The client side of online backup and log archiving. Blocking gRPC calls fetch checkpoints, Raft
+ * log entries and consistent cuts (one log position per group), and manage the lease for writing to
+ * a backup location. The backup process uses all of these, while balancers use only the
+ * checkpoints.
  */
 @NullMarked
 package dev.flotilla.control.source;

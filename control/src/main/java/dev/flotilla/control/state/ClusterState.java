@@ -38,7 +38,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as {@code meta} records it at one revision. Immutable. */
+/**
+ * An immutable snapshot of the cluster's metadata, as stored in the metadata group at one revision.
+ * Which records exist depends on the feature level, the cluster-wide version that enables new
+ * formats.
+ */
 public final class ClusterState {
   private final MetaCopy copy;
   private final ClusterLayout table;
@@ -50,7 +54,9 @@ public final class ClusterState {
   private final SortedMap<Integer, Move> moves;
   private final SortedMap<Integer, HealthMark> health;
 
-  /** Computed on demand: most readers never need the ring. */
+  /**
+   * The cached result of {@link #wantedSlots}, computed lazily because most readers never need it.
+   */
   private volatile @Nullable SlotTable wanted;
 
   private ClusterState(MetaCopy copy) {
@@ -68,8 +74,10 @@ public final class ClusterState {
   }
 
   /**
-   * @param copy of the keys with {@link StateKeys#PREFIX}
-   * @return empty before the first layout is written
+   * Parses the state.
+   *
+   * @param copy the keys under {@link StateKeys#PREFIX}
+   * @return the state, or empty if the cluster has not been bootstrapped yet
    */
   public static Optional<ClusterState> of(MetaCopy copy) {
     return copy.entries().containsKey(StateKeys.SLOTS)
@@ -106,7 +114,7 @@ public final class ClusterState {
     return copy.revision();
   }
 
-  /** The revision at which a key was last written; 0 = it does not exist. */
+  /** Returns the revision at which the key was last written, or 0 if it does not exist. */
   public long revisionOf(String key) {
     MetaCopy.Entry entry = copy.entries().get(key);
     return entry == null ? 0 : entry.revision();
@@ -116,7 +124,10 @@ public final class ClusterState {
     return level.getLevel();
   }
 
-  /** Drawn by the restore that made the cluster; 0 = it was never restored. */
+  /**
+   * Returns the random id that a restore assigned to this history of the cluster, or 0 if the
+   * cluster was never restored.
+   */
   public long generation() {
     return generationOf(copy);
   }
@@ -126,31 +137,41 @@ public final class ClusterState {
     return entry == null ? 0 : Long.parseUnsignedLong(entry.value().toStringUtf8(), 16);
   }
 
+  /**
+   * Returns whether slot migration has been enabled, after which nodes reject clients that are too
+   * old to support it.
+   */
   public boolean movesAllowed() {
     return level.getMovesAllowed();
   }
 
-  /** The stored table with the groups' epochs, without the groups. */
+  /**
+   * Returns the stored slot table, which includes each group's epoch (slot assignment version) but
+   * not the list of groups.
+   */
   public ClusterLayout table() {
     return table;
   }
 
-  /** Which group owns each slot. */
+  /** Returns the current owner of each slot. */
   public SlotTable slots() {
     return slots;
   }
 
-  /** The limits of all groups of the kind {@code kv}. */
+  /** Returns the limits that apply to all {@code kv} groups, which store the sharded keys. */
   public Settings settings() {
     return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
   }
 
-  /** The limit of a value that every group has. */
+  /** Returns the maximum value size that is in effect in every group. */
   public int valueLimit() {
     return valueLimitOf(copy).orElse(ValueLimits.EARLIER_BYTES);
   }
 
-  /** The same without reading all of a copy. Empty at level 2, which records none. */
+  /**
+   * Returns the maximum value size without parsing the whole state. The result is empty at feature
+   * level 2, which stores no limit.
+   */
   public static OptionalInt valueLimitOf(MetaCopy copy) {
     MetaCopy.Entry entry = copy.entries().get(StateKeys.SETTINGS);
     int bytes =
@@ -158,22 +179,28 @@ public final class ClusterState {
     return bytes == 0 ? OptionalInt.empty() : OptionalInt.of(bytes);
   }
 
-  /** What an operator has ordered, until all groups have it. */
+  /**
+   * Returns an operator's request to raise the maximum value size, until all groups have applied
+   * it.
+   */
   public Optional<RaiseValueLimit> raise() {
     return record(StateKeys.RAISE, RaiseValueLimit.parser());
   }
 
-  /** The {@link #valueLimit} once that order is carried out. */
+  /** Returns the {@link #valueLimit} that will apply once any pending increase is complete. */
   public int wantedValueLimit() {
     return raise().map(RaiseValueLimit::getMaxValueBytes).orElse(valueLimit());
   }
 
-  /** The planner's settings. Empty below level 4. */
+  /**
+   * Returns the settings of automatic replica and leader placement, which are empty below feature
+   * level 4.
+   */
   public Placement placement() {
     return record(StateKeys.PLACEMENT, Placement.parser()).orElse(Placement.getDefaultInstance());
   }
 
-  /** Ascending by prefix. */
+  /** Returns the storage quotas, sorted by key prefix. */
   public List<Quota> quotas() {
     return record(StateKeys.QUOTAS, QuotaList.parser())
         .map(QuotaList::getQuotasList)
@@ -184,46 +211,56 @@ public final class ClusterState {
     return record(StateKeys.RESHARDING, Resharding.parser());
   }
 
-  /** The last restart that was started and not ended, even if it has expired. */
+  /** Returns the node restart that was started and not ended, even if its permit has expired. */
   public Optional<Restart> restart() {
     return record(StateKeys.RESTART, Restart.parser()).filter(restart -> restart.getNode() != 0);
   }
 
   /**
-   * The restart that is under way. Its node needs no repair, and must get no leader or replica.
+   * Returns the node restart in progress. That node's replicas must not be replaced, and it must
+   * receive no leadership or replica.
    *
-   * @param nowMillis on the wall clock
+   * @param nowMillis the wall-clock time
    */
   public Optional<Restart> restart(long nowMillis) {
     return restart().filter(restart -> nowMillis < restart.getExpiresAtMillis());
   }
 
-  /** The groups that exist, with their members, by id. */
+  /** Returns the existing groups with their members, by id. */
   public SortedMap<Integer, GroupLayout> groups() {
     return groups;
   }
 
-  /** The wanted state of each group that ever existed, by id. Empty at level 2. */
+  /**
+   * Returns the desired state of every group that ever existed, by id. The map is empty at feature
+   * level 2.
+   */
   public SortedMap<Integer, GroupSpec> specs() {
     return specs;
   }
 
-  /** Each node that ever belonged to the cluster, by id. Empty at level 2. */
+  /**
+   * Returns every node that ever belonged to the cluster, by id. The map is empty at feature level
+   * 2.
+   */
   public SortedMap<Integer, NodeSpec> nodes() {
     return nodes;
   }
 
-  /** By the id of the source. */
+  /** Returns the moves (slot migrations) in progress, by source group id. */
   public SortedMap<Integer, Move> moves() {
     return moves;
   }
 
-  /** The nodes that are suspect, dead or degraded, by id. Empty below level 4. */
+  /**
+   * Returns the health records of the nodes that are suspect, dead or degraded, by id. The map is
+   * empty below feature level 4.
+   */
   public SortedMap<Integer, HealthMark> health() {
     return health;
   }
 
-  /** The group of that name, unless it is removed. */
+  /** Returns the group with the given name, unless it has been removed. */
   public Optional<GroupSpec> groupNamed(String name) {
     return specs.values().stream()
         .filter(spec -> spec.getState() != GroupState.GROUP_STATE_REMOVED)
@@ -231,7 +268,7 @@ public final class ClusterState {
         .findFirst();
   }
 
-  /** The node of that name, unless it is removed. */
+  /** Returns the node with the given name, unless it has been removed. */
   public Optional<NodeSpec> nodeNamed(String name) {
     return nodes.values().stream()
         .filter(node -> node.getState() != NodeState.NODE_STATE_REMOVED)
@@ -239,13 +276,16 @@ public final class ClusterState {
         .findFirst();
   }
 
-  /** The members of a group as its leader last recorded them; empty when it does not exist. */
+  /**
+   * Returns a group's members as last published by its leader, or an empty list if the group does
+   * not exist.
+   */
   public List<Member> members(int group) {
     GroupLayout layout = groups.get(group);
     return layout == null ? List.of() : layout.getMembers().getMembersList();
   }
 
-  /** The nodes that have a replica of the group, or are about to get one. */
+  /** Returns the nodes that have a replica of the group or are about to receive one. */
   public SortedSet<Integer> hostsOf(int group) {
     SortedSet<Integer> hosts = new TreeSet<>();
     members(group).forEach(member -> hosts.add(member.getNode()));
@@ -256,7 +296,9 @@ public final class ClusterState {
     return hosts;
   }
 
-  /** The gRPC addresses of all nodes that are registered or are members of a group, by id. */
+  /**
+   * Returns the gRPC addresses of all nodes that are registered or are members of a group, by id.
+   */
   public SortedMap<Integer, String> addresses() {
     SortedMap<Integer, String> addresses =
         nodes.values().stream()
@@ -271,8 +313,9 @@ public final class ClusterState {
   }
 
   /**
-   * Where the ring of the active groups places each slot. Moves bring {@link #slots} there. Without
-   * an active group, as at level 2, all slots stay where they are.
+   * Returns the slot assignment of the active groups' consistent-hash ring, towards which
+   * migrations move {@link #slots}. Without an active group, as at feature level 2, this is the
+   * current assignment.
    */
   public SlotTable wantedSlots() {
     SlotTable known = wanted;
@@ -283,7 +326,7 @@ public final class ClusterState {
     return known;
   }
 
-  /** The {@link #wantedSlots} once the groups that are being founded are active. */
+  /** Returns what {@link #wantedSlots} will be once the bootstrapping groups are active. */
   public SlotTable finalSlots() {
     Predicate<GroupSpec> founding = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
     return specs.values().stream().noneMatch(founding)
@@ -296,7 +339,7 @@ public final class ClusterState {
     return ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
   }
 
-  /** All that {@link #wantedSlots} depends on. */
+  /** Returns the groups on the ring, which fully determine {@link #wantedSlots}. */
   public List<RingGroup> ringGroups() {
     return ringGroups(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
   }

@@ -22,24 +22,29 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the cluster file says, as the first records of {@code meta}.
+ * The initial cluster state, which is derived from the configuration file and written to the
+ * metadata group at bootstrap.
  *
- * @param ring the groups of the kind {@code kv} with their weights
- * @param nodes the file's nodes. Each adds its incarnation when it registers itself
+ * @param layout the groups, their members and the slot assignment
+ * @param ring the groups that store sharded keys, with their weights on the consistent-hash ring
+ * @param nodes the configured nodes. Each adds the id of its data directory later, when it
+ *     registers
  */
 public record Genesis(
     Layout layout, List<RingGroup> ring, Settings settings, List<NodeSpec> nodes) {
   private static final ClusterLevel LEVEL =
       ClusterLevel.newBuilder().setLevel(Levels.NEWEST).build();
 
-  /** Writes the state of a new cluster, unless there is one. */
+  /**
+   * Returns the transaction that writes the state of a new cluster, unless a state already exists.
+   */
   public MetaTransaction found() {
     MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
     records().forEach((key, record) -> transaction.put(key, record.toByteString()));
     return transaction;
   }
 
-  /** The state that {@link #found} writes, at revision 1. */
+  /** Returns the state that {@link #found} writes, at revision 1. */
   public ClusterState state() {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
     records()
@@ -56,11 +61,12 @@ public record Genesis(
   }
 
   /**
-   * Raises a cluster to the newest level. Only one of level 2, which has a table and members and
-   * nothing else, takes anything from the file.
+   * Returns the change that raises a cluster to the newest feature level (the cluster-wide version
+   * that enables new formats). The configuration is used only for a cluster at level 2, which
+   * stores nothing but a slot table and memberships.
    *
-   * @throws IllegalArgumentException when the weights do not give the stored table, so that slots
-   *     would move although nobody has asked for it
+   * @throws IllegalArgumentException if the configured weights do not produce the stored slot
+   *     table, which would cause an unrequested migration
    */
   public StateChange upgrade(ClusterState old) {
     if (old.level() >= Levels.V0_2) {
@@ -73,7 +79,8 @@ public record Genesis(
               + " with");
     }
     StateChange change = new StateChange(old);
-    // At level 2 a keyspace that was added to the file serves without a record. It must stay.
+    // At level 2, an etcd-compatible group that was added to the file later runs without a metadata
+    // record. Add one, so that the group is kept.
     SortedMap<Integer, GroupLayout> groups = new TreeMap<>(old.groups());
     for (GroupLayout group : layout.toProto().getGroupsList()) {
       if (groups.putIfAbsent(group.getId(), group) == null) {

@@ -18,14 +18,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Writes that were decided on one {@link ClusterState}. They take effect together, and only if each
- * written or required record is still as it was in that state. So a decision on a stale copy, or of
- * a second driver, is harmless.
+ * An optimistic transaction on the cluster's metadata, built from one {@link ClusterState}
+ * snapshot. The writes commit atomically, and only if every written or required record is unchanged
+ * since that snapshot. A change based on stale state, or one that races with another writer, is
+ * therefore harmless.
  */
 public final class StateChange {
   private final ClusterState basis;
 
-  /** Empty = deleted. */
+  /** The writes by key, where an empty value means deletion. */
   private final SortedMap<String, Optional<MessageLite>> writes = new TreeMap<>();
 
   private final SortedSet<String> requiredKeys = new TreeSet<>();
@@ -35,13 +36,13 @@ public final class StateChange {
     this.basis = basis;
   }
 
-  /** Requires that a record which the decision has read is unchanged. */
+  /** Adds the key to the read set, so that the change commits only if the key is unchanged. */
   public StateChange requireUnchanged(String key) {
     requiredKeys.add(key);
     return this;
   }
 
-  /** Requires that no record with the prefix was added or changed. A deleted one goes unnoticed. */
+  /** Requires that no record under the prefix was added or changed. Deletions are not detected. */
   public StateChange requireNoWrites(String prefix) {
     requiredPrefixes.add(prefix);
     return this;
@@ -93,12 +94,15 @@ public final class StateChange {
     return writes.isEmpty();
   }
 
-  /** The state after the change, had nothing else been written. */
+  /** Returns the state after this change, assuming no other writes. */
   public ClusterState result() {
     return result(basis.revision() + 1);
   }
 
-  /** The same for a change that was committed at this revision. */
+  /**
+   * Returns the state after this change has committed at the given revision, assuming no other
+   * writes.
+   */
   public ClusterState result(long revision) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(basis.copy().entries());
     writes.forEach((key, record) ->

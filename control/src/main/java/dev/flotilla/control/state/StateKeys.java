@@ -1,37 +1,54 @@
 package dev.flotilla.control.state;
 
-/** The keys of the cluster's state in {@code meta}. They are a format. */
+/**
+ * The keys under which the metadata group stores the cluster state. These keys are part of the
+ * persistent format.
+ */
 public final class StateKeys {
-  /** One prefix, so that a follower's copy of all records is of one revision. */
+  /** The common prefix, which lets a watcher read all records at a single revision. */
   public static final String PREFIX = "layout/";
 
   public static final String SLOTS = PREFIX + "slots";
+
+  /** The feature level, which is the cluster-wide version that enables new formats. */
   public static final String LEVEL = PREFIX + "level";
+
   public static final String SETTINGS = PREFIX + "settings";
   public static final String RESTART = PREFIX + "restart";
   public static final String RESHARDING = PREFIX + "resharding";
   public static final String PLACEMENT = PREFIX + "placement";
 
-  /** Written from level 6 on, and never deleted. */
+  /** The storage quotas. The key is written from feature level 6 on, and is never deleted. */
   public static final String QUOTAS = PREFIX + "quotas";
 
-  /** The limit of values that the groups are being raised to. From level 6 on. */
+  /** The maximum value size that is being rolled out to the groups, from feature level 6 on. */
   public static final String RAISE = PREFIX + "raise";
 
-  /** Hexadecimal digits. Only a restored cluster has it. */
+  /**
+   * The id, in hexadecimal, that a restore assigned to this history of the cluster. Only a restored
+   * cluster has this key.
+   */
   public static final String GENERATION = PREFIX + "generation";
 
-  /** Users and roles. Outside the prefix, because not every caller may read it. */
+  /**
+   * The users and roles. The key is outside the common prefix because not every caller may read it.
+   */
   public static final String ACCESS = "access";
 
-  /** The settings of the balancers' slow logs, from level 6 on. */
+  /** The settings of the balancers' slow logs, from feature level 6 on. */
   public static final String SLOW_LOG = "slowlog";
 
-  // Each of these is followed by an id.
+  // Each of these prefixes is followed by a group id or a node id.
   public static final String GROUPS = PREFIX + "groups/";
+
+  /** The desired state of each group. */
   public static final String SPECS = PREFIX + "specs/";
+
   public static final String NODES = PREFIX + "nodes/";
+
+  /** The slot migrations in progress, by source group. */
   public static final String MOVES = PREFIX + "moves/";
+
   public static final String HEALTH = PREFIX + "health/";
 
   private StateKeys() {}

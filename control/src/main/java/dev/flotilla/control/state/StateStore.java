@@ -5,13 +5,19 @@ import dev.flotilla.client.meta.MetaStore;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads and changes the cluster's state. Futures fail with a {@link MetaException}. */
+/**
+ * Reads and changes the cluster state in the metadata group. Futures fail with a {@link
+ * MetaException}.
+ */
 public interface StateStore {
-  /** Reads linearizably. */
+  /** Reads the current state linearizably. */
   CompletableFuture<ClusterState> read();
 
   /**
-   * @return the new revision; empty when a record had changed, and nothing was written
+   * Commits a change atomically.
+   *
+   * @return the new revision, or empty if a record that the change depends on was modified and
+   *     nothing was written
    */
   CompletableFuture<OptionalLong> commit(StateChange change);
 

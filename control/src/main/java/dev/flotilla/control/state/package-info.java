@@ -1,4 +1,7 @@
-/** The state of the cluster as the group {@code meta} stores it, and compared writes to it. */
+/**
+ * Cluster metadata with optimistic concurrency control: immutable snapshots of the state that the
+ * metadata group stores, and compare-and-set transactions that change it.
+ */
 @NullMarked
 package dev.flotilla.control.state;
 

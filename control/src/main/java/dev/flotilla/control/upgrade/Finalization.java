@@ -10,26 +10,38 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** One attempt to finalize an upgrade. It may be repeated after any interruption. */
+/**
+ * Finalizes a rolling upgrade by raising the format of the nodes' data directories, and then the
+ * feature level (the cluster-wide version that enables new formats). An attempt may be repeated
+ * after any interruption.
+ */
 public final class Finalization {
-  /** Raises the format of a node's folder. */
+  /** Raises the format version of a node's data directory. */
   @FunctionalInterface
   public interface Folders {
-    /** Completes in bounded time, with the reason if it failed. */
+    /**
+     * Raises the format. The future completes in bounded time, with the reason for failure or empty
+     * on success.
+     */
     CompletableFuture<Optional<String>> raiseFormat(ClusterView.Node node, int format);
   }
 
   public sealed interface Result {}
 
   /**
-   * @param changed false if the cluster had the newest level before
+   * The cluster is at the newest feature level.
+   *
+   * @param changed false if the cluster was already at that level
    */
   public record Done(boolean changed) implements Result {}
 
-  /** Nothing was changed. */
+  /** A precondition was not met, and nothing was changed. */
   public record Refused(List<String> reasons) implements Result {}
 
-  /** Some folders may have the new format, but the level is the old one. */
+  /**
+   * The attempt failed partway. Some data directories may have the new format, but the feature
+   * level is unchanged.
+   */
   public record Interrupted(List<String> reasons) implements Result {}
 
   private final StateStore store;
@@ -37,7 +49,10 @@ public final class Finalization {
   private final Genesis genesis;
 
   /**
-   * @param genesis what the cluster file says; release 0.1 kept no weights in {@code meta}
+   * Creates a finalization.
+   *
+   * @param genesis the state described by the configuration file, which is needed because release
+   *     0.1 stored no group weights in the metadata group
    */
   public Finalization(StateStore store, Folders folders, Genesis genesis) {
     this.store = store;
@@ -46,8 +61,10 @@ public final class Finalization {
   }
 
   /**
-   * @param force whether balancers of an earlier release may be connected
-   * @return fails when {@code meta} does not answer
+   * Makes one attempt.
+   *
+   * @param force whether to proceed even if balancers of an earlier release are connected
+   * @return a future that fails if the metadata group is unavailable
    */
   public CompletableFuture<Result> run(UpgradeReport report, boolean force) {
     List<String> obstacles = report.obstacles(force);
@@ -75,7 +92,10 @@ public final class Finalization {
                 : CompletableFuture.completedFuture(new Interrupted(failures)));
   }
 
-  /** Other nodes than members raise their format when they learn the level. */
+  /**
+   * Raises the format on all group members, and returns the failures. Other nodes raise their
+   * format when they learn of the new level.
+   */
   private CompletableFuture<List<String>> raiseFormats(UpgradeReport report) {
     List<CompletableFuture<Optional<String>>> calls =
         report.view().nodes().stream()

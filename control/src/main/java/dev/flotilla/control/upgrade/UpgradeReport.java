@@ -9,38 +9,51 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 
-/** Which release each process of a cluster runs, by what its nodes report. */
+/**
+ * The progress of a rolling upgrade: which release each process runs, according to the nodes'
+ * reports. An upgrade is finalized by raising the feature level, the cluster-wide version that
+ * enables new formats.
+ */
 public record UpgradeReport(ClusterView view) {
-  /** Whether the node belongs to a group. Other nodes may be down during an upgrade. */
+  /** Returns whether the node belongs to a group. Other nodes may be down during an upgrade. */
   public boolean isMember(ClusterView.Node node) {
     return view.groups().stream().anyMatch(group -> group.member(node.id()).isPresent());
   }
 
-  /** Whether the node answers and runs a version that knows the newest level. */
+  /**
+   * Returns whether the node is reachable and runs a release that supports the newest feature
+   * level.
+   */
   public static boolean isUpToDate(ClusterView.Node node) {
     return node.answers() && node.status().getNewestLevel() >= Levels.NEWEST;
   }
 
-  /** The highest level that a node has learned from {@code meta}. */
+  /** Returns the highest feature level that any node has read from the metadata group. */
   public int level() {
     return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(Levels.V0_1, Math::max);
   }
 
-  /** The highest level that this version and all nodes that answer know. */
+  /** Returns the highest feature level that this release and all reachable nodes support. */
   public int commonLevel() {
     return statuses().stream()
         .mapToInt(NodeStatus::getNewestLevel)
         .reduce(Levels.NEWEST, Math::min);
   }
 
-  /** Whether all nodes that answer and could know the newest level do know it. */
+  /**
+   * Returns whether every reachable node that supports the newest feature level has seen it take
+   * effect.
+   */
   public boolean isSettled() {
     return view.nodes().stream()
         .filter(UpgradeReport::isUpToDate)
         .allMatch(node -> node.status().getLevel() >= Levels.NEWEST);
   }
 
-  /** A balancer has one connection to each node, so the lists of two nodes must not be added. */
+  /**
+   * Returns the connected balancers. Each balancer connects to every node, so the longest of the
+   * nodes' lists is used instead of their concatenation.
+   */
   public List<BalancerStatus> balancers() {
     List<BalancerStatus> balancers = new ArrayList<>(oldBalancers());
     balancers.addAll(longest(status -> balancersOf(status, false)));
@@ -57,7 +70,10 @@ public record UpgradeReport(ClusterView view) {
         .toList();
   }
 
-  /** The addresses of all connections from clients of release 0.1, nodes and balancers included. */
+  /**
+   * Returns the addresses of all connections from clients of release 0.1, including nodes and
+   * balancers.
+   */
   public List<String> oldClients() {
     return statuses().stream()
         .flatMap(status -> status.getOldClientsList().stream())
@@ -67,9 +83,9 @@ public record UpgradeReport(ClusterView view) {
   }
 
   /**
-   * What keeps the cluster from being finalized; empty when nothing does.
+   * Returns the reasons why the upgrade cannot be finalized, or an empty list if it can.
    *
-   * @param force whether balancers of an earlier release may be connected
+   * @param force whether to ignore connected balancers of an earlier release
    */
   public List<String> obstacles(boolean force) {
     List<String> obstacles = new ArrayList<>();
@@ -78,7 +94,7 @@ public record UpgradeReport(ClusterView view) {
           node.name()
               + (node.answers() ? runs(node.status().getNewestLevel()) : " does not answer"));
     }
-    // Only a leader is sure to know all members.
+    // Only a leader is guaranteed to know all of its group's members.
     for (ClusterView.Group group : view.groups()) {
       if (group.leader() == null) {
         obstacles.add(group.name() + " has no leader");
@@ -97,9 +113,12 @@ public record UpgradeReport(ClusterView view) {
     return obstacles;
   }
 
-  /** The nodes that are needed for finalizing, and are silent or run an earlier release. */
+  /**
+   * Returns the nodes that are required for finalizing but are unreachable or run an earlier
+   * release.
+   */
   public List<ClusterView.Node> nodesInTheWay() {
-    // From level 3 on, a node without replicas may get some at any time.
+    // From feature level 3 on, a node without replicas may receive some at any time.
     return view.nodes().stream()
         .filter(node -> isMember(node) || (node.answers() && level() >= Levels.V0_2))
         .filter(node -> !isUpToDate(node))

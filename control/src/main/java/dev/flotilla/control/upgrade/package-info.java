@@ -1,9 +1,11 @@
 /**
- * Raises a cluster to the newest level once all its nodes run this version.
+ * Finalization of a rolling upgrade: raises the feature level (the cluster-wide version that
+ * enables new formats) once all nodes run this release.
  *
- * <p>The order makes every interruption harmless. First each node raises the format of its folder,
- * so that it cannot go back to the earlier release. Only then does {@code meta} record the level,
- * which allows the new commands. Nodes that read it refuse peers of the earlier release.
+ * <p>The order of the steps makes any interruption harmless. First, each node raises the format
+ * version of its data directory, which prevents a downgrade. Only then does the metadata group
+ * record the new level, which enables the new commands. Nodes that have read the new level reject
+ * peers of the earlier release.
  */
 @NullMarked
 package dev.flotilla.control.upgrade;
