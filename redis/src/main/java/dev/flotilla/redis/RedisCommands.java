@@ -25,11 +25,14 @@ import dev.flotilla.redis.string.ConditionalWrites;
 import dev.flotilla.redis.string.StringCommands;
 import dev.flotilla.redis.zset.ZSetCommands;
 
-/** Names every family of commands. */
+/** Registers all families of Redis commands in one command table. */
 public final class RedisCommands {
   private RedisCommands() {}
 
-  /** All commands of this module. The port adds those of its connections. */
+  /**
+   * Returns a table builder with all commands of this module. The balancer's Redis server adds the
+   * commands that need access to its connections.
+   */
   public static CommandTable.Builder builder() {
     CommandTable.Builder table = CommandTable.builder();
     // Strings and keys

@@ -13,15 +13,16 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * Reads a command's arguments, and throws Redis's {@link CommandError} for a bad one. Where a
- * method takes an {@code error}, that text, with its code, replaces all of the usual ones.
+ * Parses the arguments of Redis commands, and throws a {@link CommandError} with Redis's message
+ * for an invalid argument. If a method takes an {@code error}, that text, which includes the error
+ * code, replaces all default messages.
  */
 public final class Arguments {
   private static final int MAX_KEYWORD = 32;
 
   private Arguments() {}
 
-  /** Whether the argument is this ASCII word, in either case. */
+  /** Returns whether the argument equals the ASCII keyword, ignoring case. */
   public static boolean is(ByteString argument, String word) {
     if (argument.size() != word.length()) {
       return false;
@@ -34,7 +35,10 @@ public final class Arguments {
     return true;
   }
 
-  /** The argument in upper case, for a {@code switch}. It is empty if no option is that long. */
+  /**
+   * Returns the argument in upper case for use in a {@code switch}, or an empty string if it is too
+   * long to be a keyword.
+   */
   public static String keyword(ByteString argument) {
     if (argument.size() > MAX_KEYWORD) {
       return "";
@@ -62,18 +66,18 @@ public final class Arguments {
     return value.getAsLong();
   }
 
-  /** An integer from {@code min} to {@code max}, both included. */
+  /** Parses an integer between {@code min} and {@code max}, inclusive. */
   public static long integer(ByteString argument, long min, long max) {
     long value = integer(argument);
     if (value < min || value > max) {
-      // The missing word is Redis 7.0's.
+      // The message lacks "be", exactly as in Redis 7.0.
       throw new CommandError(
           "ERR value is out of range, value must between " + min + " and " + max);
     }
     return value;
   }
 
-  /** An integer from {@code min} to {@code max}, both included. */
+  /** Parses an integer between {@code min} and {@code max}, inclusive. */
   public static long integer(ByteString argument, long min, long max, String error) {
     long value = integer(argument, error);
     if (value < min || value > max) {
@@ -82,12 +86,12 @@ public final class Arguments {
     return value;
   }
 
-  /** An integer of zero or more, such as the count of LPOP. */
+  /** Parses a non-negative integer, such as the count of LPOP. */
   public static long count(ByteString argument) {
     return integer(argument, 0, Long.MAX_VALUE, "ERR value is out of range, must be positive");
   }
 
-  /** The number of a database. */
+  /** Parses a database index. */
   public static int database(ByteString argument) {
     long number = integer(argument, Integer.MIN_VALUE, Integer.MAX_VALUE);
     if (number < 0 || number >= CommandContext.DATABASES) {
@@ -96,12 +100,12 @@ public final class Arguments {
     return (int) number;
   }
 
-  /** The name of a FLUSHDB or FLUSHALL in the audit log. */
+  /** Returns the name of a FLUSHDB or FLUSHALL in the audit log. */
   public static String describeFlush(boolean all, int database) {
     return all ? "FLUSHALL" : "FLUSHDB of database " + database;
   }
 
-  /** The databases that FLUSHDB or FLUSHALL empties. */
+  /** Validates the arguments of FLUSHDB or FLUSHALL, and returns the databases to empty. */
   public static int[] flushedDatabases(boolean all, List<ByteString> arguments, int selected) {
     if (arguments.size() > 2
         || (arguments.size() == 2
@@ -112,12 +116,12 @@ public final class Arguments {
     return all ? IntStream.range(0, CommandContext.DATABASES).toArray() : new int[] {selected};
   }
 
-  /** A double, which may be infinite. */
+  /** Parses a double, which may be infinite. */
   public static double real(ByteString argument) {
     return real(argument, Errors.NOT_A_FLOAT);
   }
 
-  /** A double, which may be infinite. */
+  /** Parses a double, which may be infinite. */
   public static double real(ByteString argument, String error) {
     OptionalDouble value = Floats.parse(argument);
     if (value.isEmpty()) {
@@ -126,7 +130,7 @@ public final class Arguments {
     return value.getAsDouble();
   }
 
-  /** An operand of INCRBYFLOAT, which may be infinite. */
+  /** Parses an operand of INCRBYFLOAT, which may be infinite. */
   public static LongDouble longDouble(ByteString argument, String error) {
     LongDouble value = LongDouble.parse(argument);
     if (value == null) {

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A command as COMMAND INFO, COMMAND DOCS and HELP describe it. */
+/** Builds the replies with which COMMAND INFO, COMMAND DOCS and HELP describe a Redis command. */
 final class CommandDescriptions {
   private CommandDescriptions() {}
 
@@ -47,7 +47,7 @@ final class CommandDescriptions {
     return flags;
   }
 
-  /** The ACL categories that follow from the group and the flags. */
+  /** Returns the ACL categories that follow from the command's group and flags. */
   static List<String> categories(CommandSpec command) {
     List<String> categories = new ArrayList<>();
     if (!command.group().category().isEmpty()) {
@@ -65,7 +65,10 @@ final class CommandDescriptions {
     return categories;
   }
 
-  /** Each key gets the most that the command does to any of them. */
+  /**
+   * Returns the key flags. Every key gets the strongest access that the command needs to any of its
+   * keys.
+   */
   static Reply keyFlags(CommandSpec command) {
     return statuses(
         command.has(CommandFlag.READONLY)
@@ -73,7 +76,7 @@ final class CommandDescriptions {
             : List.of("RW", "access", "update"));
   }
 
-  /** How a client finds the keys. */
+  /** Returns the key specifications, which tell a client where the keys are among the arguments. */
   private static List<Reply> keySpecs(CommandSpec command) {
     Reply flags = keyFlags(command);
     return switch (command.keyPositions()) {

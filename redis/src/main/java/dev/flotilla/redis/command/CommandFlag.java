@@ -1,64 +1,80 @@
 package dev.flotilla.redis.command;
 
-/** What is known of a command before it runs. COMMAND lists the flags in this order. */
+/** The static properties of a Redis command. COMMAND lists the flags in this order. */
 public enum CommandFlag implements CommandTrait {
-  /** It may change keys. */
+  /** The command may modify keys. */
   WRITE,
-  /** It reads keys and changes none. */
+  /** The command reads keys and modifies none. */
   READONLY,
-  /** It may need more space. */
+  /** The command may increase the space in use. */
   DENYOOM,
   ADMIN,
   PUBSUB,
-  /** A script may not call it. */
+  /** The command may not be called from a script. */
   NOSCRIPT,
-  /** It follows from {@link CommandTrait.WaitsFor}. */
+  /** The command may block. This flag is derived from {@link CommandTrait.WaitsFor}. */
   BLOCKING,
   LOADING,
   STALE,
-  /** Its cost does not grow with the data, or only with its logarithm. */
+  /** The command runs in constant or logarithmic time. */
   FAST,
-  /** It is allowed before AUTH. */
+  /** The command is allowed before AUTH. */
   NO_AUTH,
-  /** A MULTI may not queue it. */
+  /** The command is not allowed inside MULTI. */
   NO_MULTI,
 
-  // The rest are not Redis's, so COMMAND leaves them out.
+  // The remaining flags do not exist in Redis, so COMMAND omits them.
 
-  /** It runs a script, or may read or compile many, so it never runs on the loop. */
-  RUNS_SCRIPT,
-  /** It needs the libraries of functions, so the first read fetches their key too. */
-  CALLS_FUNCTION,
-  /** It may change the cluster's data although it lacks {@link #WRITE}, as PUBLISH does. */
-  MAY_WRITE,
-  /** The command is a flush, which a role can be denied. */
-  MASS_DELETION,
-  /** It replaces its keys without looking at them. */
-  BLIND_WRITE,
-  /** It returns the string of its only key, so a cached record answers it without its handler. */
-  PLAIN_GET,
   /**
-   * It needs the content of the strings that it names, so the first read fetches large ones too.
+   * The command runs a script, or may read or compile many scripts, so it never runs on an event
+   * loop.
    */
+  RUNS_SCRIPT,
+  /**
+   * The command needs the function libraries, so the key that stores them is prefetched with the
+   * command's keys.
+   */
+  CALLS_FUNCTION,
+  /**
+   * The command may change the cluster's data although it lacks {@link #WRITE}, as PUBLISH does.
+   */
+  MAY_WRITE,
+  /** The command flushes a database, which a user's role can forbid. */
+  MASS_DELETION,
+  /** The command overwrites its keys without reading them. */
+  BLIND_WRITE,
+  /**
+   * The command returns the string value of its only key, so the balancer can reply from its cache
+   * without running the handler.
+   */
+  PLAIN_GET,
+  /** The command needs the values of its string keys, so even large values are prefetched. */
   READS_STRINGS,
-  /** It writes, and is allowed on a full disk. Each write without {@link #DENYOOM} has this. */
+  /**
+   * The command writes, but is allowed on a full disk. Every write command without {@link #DENYOOM}
+   * has this flag.
+   */
   MAKES_ROOM,
   /**
-   * It waits for the connection's earlier commands, and the later ones wait for it. Either it needs
-   * their results, or it may take long and must not hold up their lane.
+   * The command waits for the connection's earlier commands, and later commands wait for it. Either
+   * it needs their results, or it may be slow and must not delay their lane (a queue of commands
+   * that share keys and run as one batch).
    */
   BARRIER,
-  /** It runs at once in a MULTI, instead of being queued. */
+  /** The command runs immediately inside MULTI, instead of being queued. */
   RUNS_IN_MULTI,
-  /** Lines follow its reply without being asked for, so a MULTI may not queue it. */
+  /**
+   * The command's reply is followed by unsolicited messages, so the command is not allowed inside
+   * MULTI.
+   */
   FEEDS_CONNECTION,
 
-  /** A subscriber may send it in RESP2. */
+  /** The command is allowed on a subscribed RESP2 connection. */
   RUNS_WHILE_SUBSCRIBED,
-  /** It changes what the connection's later commands mean, as MULTI and SELECT do. */
+  /** The command changes what the connection's later commands mean, as MULTI and SELECT do. */
   CHANGES_CONNECTION;
 
-  /** Whether Redis has this flag too. */
+  /** Returns whether Redis has this flag too. */
   boolean isOfRedis() {
     return compareTo(NO_MULTI) <= 0;
   }

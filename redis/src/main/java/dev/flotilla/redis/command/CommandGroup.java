@@ -26,12 +26,15 @@ public enum CommandGroup {
     this.category = category;
   }
 
-  /** As COMMAND DOCS names it. */
+  /** Returns the group's name in COMMAND DOCS. */
   public String redisName() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** The ACL category of its commands, or empty if their flags say it all. */
+  /**
+   * Returns the ACL category of the group's commands, or an empty string if their flags alone
+   * determine their categories.
+   */
   String category() {
     return category;
   }

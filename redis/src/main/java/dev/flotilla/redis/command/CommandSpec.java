@@ -11,17 +11,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of the {@link CommandTable}.
+ * The definition of one Redis command or subcommand in the {@link CommandTable}.
  *
- * @param name in lower case, such as {@code get} or {@code client|list}
- * @param syntax what follows the name, such as {@code key [NX | XX]}
- * @param arity the number of arguments with the name; if negative, the least number
- * @param summary one sentence for the manual
- * @param handler null if the session or the connection runs the command
- * @param awaitedType what a blocking command waits for
- * @param plainSet how to tell whether a call needs no read; null if each does
- * @param notifies null if it has no event of its own
- * @param level of the cluster that it needs; 0 = it needs no cluster
+ * @param name the name in lower case, such as {@code get} or {@code client|list}
+ * @param syntax the syntax that follows the name, such as {@code key [NX | XX]}
+ * @param arity the number of arguments including the name, or the negated minimum if the number
+ *     varies
+ * @param summary a one-sentence description for the manual
+ * @param handler the implementation, or null if the session or the connection runs the command
+ * @param awaitedType the key type that a blocking command waits for
+ * @param plainSet the argument layout of a SET variant that can be written without reading the key,
+ *     or null for other commands
+ * @param notifies the command's keyspace notification, or null if it declares none
+ * @param level the required feature level (the cluster-wide version that enables new formats), or 0
+ *     if the command does not use the cluster
  */
 public record CommandSpec(
     String name,
@@ -92,12 +95,15 @@ public record CommandSpec(
     return level > 0;
   }
 
-  /** Whether it may change anything that the cluster stores. */
+  /** Returns whether the command may change any data that the cluster stores. */
   public boolean mayWrite() {
     return has(CommandFlag.WRITE) || has(CommandFlag.MAY_WRITE);
   }
 
-  /** Whether it only reads the keys that it names, and neither waits nor changes its connection. */
+  /**
+   * Returns whether the read cache can serve the command. Such a command only reads the keys in its
+   * arguments, and neither waits nor changes the connection's state.
+   */
   public boolean suitsCache() {
     return has(CommandFlag.READONLY)
         && handler != null
@@ -108,7 +114,10 @@ public record CommandSpec(
         && (has(CommandFlag.PLAIN_GET) || !keyPositions.equals(KeyPositions.NONE));
   }
 
-  /** Whether one of the names, in either case, is its own or that of its container. */
+  /**
+   * Returns whether the names include this command or its parent command (CLIENT for CLIENT LIST),
+   * ignoring case.
+   */
   public boolean isAmong(List<ByteString> names) {
     String container = name.split("\\|", 2)[0];
     return names.stream()
@@ -119,12 +128,15 @@ public record CommandSpec(
     return flags.contains(flag);
   }
 
-  /** Whether so many arguments, with the name, fit the arity. */
+  /** Returns whether the argument count, which includes the command name, satisfies the arity. */
   public boolean accepts(int arguments) {
     return arity < 0 ? arguments >= -arity : arguments == arity;
   }
 
-  /** The keys that these arguments name. It never throws. */
+  /**
+   * Returns the keys among the arguments. This method does not throw, even if the arguments are
+   * invalid.
+   */
   public List<ByteString> keys(List<ByteString> arguments) {
     return keyPositions.keys(arguments);
   }

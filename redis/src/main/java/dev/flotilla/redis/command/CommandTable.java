@@ -11,13 +11,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** All commands by name. It does not change once it is built. */
+/**
+ * An immutable registry of all Redis commands and subcommands, looked up by case-insensitive name.
+ */
 public final class CommandTable {
   private static final int SLOTS = 1024;
 
   private record Row(CommandSpec command, List<CommandSpec> subcommands) {}
 
-  /** Open addressing, so that looking up a name in any case allocates nothing. */
+  /** A hash table with open addressing, so that a case-insensitive lookup allocates nothing. */
   private final @Nullable Row[] rows = new Row[SLOTS];
 
   private final List<CommandSpec> commands = new ArrayList<>();
@@ -29,8 +31,8 @@ public final class CommandTable {
   }
 
   /**
-   * The command or subcommand that these arguments call, or null if there is none. Their number is
-   * not checked.
+   * Returns the command or subcommand that the arguments invoke, or null if there is none. The
+   * arity is not checked.
    */
   public @Nullable CommandSpec find(List<ByteString> arguments) {
     Row row = rows[slot(arguments.getFirst())];
@@ -48,7 +50,10 @@ public final class CommandTable {
     return null;
   }
 
-  /** Redis's error for arguments that {@link #find} knows nothing of, or whose number is wrong. */
+  /**
+   * Returns Redis's error reply for an invalid call: an unknown command, an unknown subcommand, or
+   * a wrong number of arguments.
+   */
   public Reply refusal(List<ByteString> arguments) {
     CommandSpec command = find(arguments);
     if (command != null) {
@@ -60,18 +65,18 @@ public final class CommandTable {
         : Errors.unknownSubcommand(row.command.name(), arguments.get(1)).reply();
   }
 
-  /** The commands without their subcommands, by name. */
+  /** Returns the top-level commands, sorted by name. */
   public List<CommandSpec> commands() {
     return Collections.unmodifiableList(commands);
   }
 
-  /** Those of a command such as CLIENT, by name. */
+  /** Returns the subcommands of a command such as CLIENT, sorted by name. */
   public List<CommandSpec> subcommands(CommandSpec command) {
     Row row = rows[slot(ByteString.copyFromUtf8(command.name()))];
     return row == null ? List.of() : row.subcommands;
   }
 
-  /** Each command, followed by its subcommands. */
+  /** Returns all commands, each followed by its subcommands. */
   public List<CommandSpec> all() {
     List<CommandSpec> all = new ArrayList<>();
     for (CommandSpec command : commands) {
@@ -85,7 +90,10 @@ public final class CommandTable {
     return command.name().substring(command.name().indexOf('|') + 1);
   }
 
-  /** The slot that has this name, or the free one where it belongs. */
+  /**
+   * Returns the index of the bucket that contains the name, or of the empty bucket where the name
+   * would be inserted.
+   */
   private int slot(ByteString name) {
     int hash = 0;
     for (int i = Math.min(name.size(), 32) - 1; i >= 0; i--) {
@@ -98,7 +106,7 @@ public final class CommandTable {
     return slot;
   }
 
-  /** Collects the families' commands. */
+  /** Collects command definitions and builds the table. */
   public static final class Builder {
     private final NavigableMap<String, CommandSpec> added = new TreeMap<>();
     private CommandGroup group = CommandGroup.SERVER;
@@ -107,14 +115,17 @@ public final class CommandTable {
 
     private Builder() {}
 
-    /** Sets the group of the commands that are added next. */
+    /**
+     * Sets the documentation group, such as string or list, of the commands that are added next.
+     */
     public Builder group(CommandGroup group) {
       this.group = group;
       return this;
     }
 
     /**
-     * Adds a command, or a subcommand of one that is added as well.
+     * Adds a command or a subcommand. A subcommand's parent must also be added before the table is
+     * built.
      *
      * @param usage the name and the syntax, such as {@code SET key value [NX | XX]} or {@code
      *     CLIENT|SETNAME name}
@@ -135,7 +146,7 @@ public final class CommandTable {
       return this;
     }
 
-    /** The row that has just been added. */
+    /** Returns the most recently added command. */
     public CommandSpec last() {
       return Objects.requireNonNull(last);
     }
@@ -145,7 +156,10 @@ public final class CommandTable {
       return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.NO_CLUSTER);
     }
 
-    /** Adds COMMAND and each container's HELP. It can be called once. */
+    /**
+     * Adds COMMAND and the HELP subcommands, and builds the table. This method may be called only
+     * once.
+     */
     public CommandTable build() {
       CommandTable table = new CommandTable();
       Introspection introspection = new Introspection(table);

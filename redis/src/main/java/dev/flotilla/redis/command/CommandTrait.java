@@ -3,7 +3,9 @@ package dev.flotilla.redis.command;
 import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 
-/** Something that a row of the {@link CommandTable} says about its command. */
+/**
+ * A property that is declared for a command when the command is added to the {@link CommandTable}.
+ */
 public sealed interface CommandTrait
     permits CommandFlag,
         SessionAction,
@@ -11,21 +13,28 @@ public sealed interface CommandTrait
         CommandTrait.Level,
         CommandTrait.WaitsFor,
         CommandTrait.Notifies {
-  /** It is answered without the cluster, however busy or old that is. */
+  /**
+   * Marks a command that the balancer executes locally, regardless of the cluster's load or
+   * version.
+   */
   CommandTrait NO_CLUSTER = new Level(0);
 
-  /** The level of the cluster that it needs, if not that of the first commands. */
+  /**
+   * The feature level (the cluster-wide version that enables new formats) that the command
+   * requires. The default is the level that introduced Redis support.
+   */
   record Level(int number) implements CommandTrait {}
 
-  /** It may block until one of its keys has this type. */
+  /** Marks a command that may block until one of its keys exists with the given type. */
   record WaitsFor(KeyType type) implements CommandTrait {}
 
   /**
-   * The event of each key that it changes. The events {@code new} and {@code del} come by
-   * themselves, and a handler {@linkplain CommandContext#report reports} those that depend on its
-   * work.
+   * The keyspace notification that is sent for each key that the command changes. The events {@code
+   * new} and {@code del} are generated automatically, and the handler {@linkplain
+   * CommandContext#report reports} events that depend on what it does.
    *
-   * @param always also if it leaves its first key as it is, provided that the key exists
+   * @param always whether the event is also sent if the command's first key exists and is left
+   *     unchanged
    */
   record Notifies(KeyEvent event, boolean always) implements CommandTrait {}
 

@@ -6,14 +6,17 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 import java.util.Locale;
 
-/** The errors that several commands share, in Redis's words, because libraries match them. */
+/**
+ * Error replies that several commands share. The texts are identical to Redis's, because client
+ * libraries match on them.
+ */
 public final class Errors {
   public static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";
   public static final String NOT_A_FLOAT = "ERR value is not a valid float";
   public static final String OVERFLOW = "ERR increment or decrement would overflow";
   public static final String NOT_FINITE = "ERR increment would produce NaN or Infinity";
 
-  /** So many bytes of a client's text are repeated in an error. */
+  /** The maximum number of bytes of client input that an error message quotes. */
   private static final int MAX_QUOTED = 128;
 
   private Errors() {}
@@ -31,19 +34,21 @@ public final class Errors {
   }
 
   /**
-   * @param command in lower case, such as {@code mset} or {@code client|list}
+   * Returns the error for a wrong number of arguments.
+   *
+   * @param command the command name in lower case, such as {@code mset} or {@code client|list}
    */
   public static CommandError arity(String command) {
     return new CommandError("ERR wrong number of arguments for '" + command + "' command");
   }
 
-  /** An error that repeats the start of an argument, which need not be UTF-8. */
+  /** Returns an error that quotes the beginning of an argument, which need not be valid UTF-8. */
   public static CommandError quoting(String before, ByteString argument, String after) {
     return new CommandError(
         new Reply.Failure(text(before).concat(quoted(argument, MAX_QUOTED)).concat(text(after))));
   }
 
-  /** For a subcommand that exists, but whose arguments fit none of its forms. */
+  /** Returns the error for a known subcommand whose arguments match none of its forms. */
   public static CommandError subcommandSyntax(List<ByteString> arguments) {
     return quoting(
         "ERR unknown subcommand or wrong number of arguments for '",
@@ -71,7 +76,7 @@ public final class Errors {
             .concat(listed));
   }
 
-  /** Redis's text ends at a zero byte. */
+  /** Truncates the argument at the limit or, as Redis does, at its first zero byte. */
   private static ByteString quoted(ByteString argument, int limit) {
     int end = 0;
     while (end < Math.min(argument.size(), limit) && argument.byteAt(end) != 0) {

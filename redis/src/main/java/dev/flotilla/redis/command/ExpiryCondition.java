@@ -2,7 +2,7 @@ package dev.flotilla.redis.command;
 
 import java.util.List;
 
-/** The conditions of EXPIRE, HEXPIRE and their relatives. */
+/** The NX, XX, GT and LT options of EXPIRE, HEXPIRE and related commands. */
 public enum ExpiryCondition {
   NX,
   XX,
@@ -11,7 +11,10 @@ public enum ExpiryCondition {
 
   public static final List<ExpiryCondition> ALL = List.of(values());
 
-  /** Without an expiry, {@code current} is 0, which counts as later than any time. */
+  /**
+   * Returns whether this condition allows the expiry time to be changed. A {@code current} time of
+   * 0 means no expiry, and compares as later than any other time.
+   */
   public boolean holds(long current, long wanted) {
     return switch (this) {
       case NX -> current == 0;

@@ -1,15 +1,24 @@
 package dev.flotilla.redis.command;
 
-/** Positions in a list or a sorted set, from {@code from} up to but not including {@code to}. */
+/**
+ * A half-open range of positions in a list or a sorted set: {@code from} is inclusive and {@code
+ * to} is exclusive.
+ */
 public record IndexRange(long from, long to) {
   public static final IndexRange EMPTY = new IndexRange(0, 0);
 
-  /** The positions between two bounds, which are empty if the bounds cross. */
+  /**
+   * Returns the range between two bounds, or the empty range if {@code from} is not less than
+   * {@code to}.
+   */
   public static IndexRange between(long from, long to) {
     return from < to ? new IndexRange(from, to) : EMPTY;
   }
 
-  /** Redis's start and stop: both are included, and negative ones count from the end. */
+  /**
+   * Converts Redis's start and stop indexes, which are both inclusive and count from the end if
+   * negative.
+   */
   public static IndexRange of(long start, long stop, long size) {
     long from = start < 0 ? Math.max(0, size + start) : start;
     long last = stop < 0 ? size + stop : Math.min(stop, size - 1);
@@ -20,13 +29,16 @@ public record IndexRange(long from, long to) {
     return to - from;
   }
 
-  /** Up to {@code count} of these positions, from the end if {@code backwards}. */
+  /**
+   * Returns the first {@code count} positions, or the last ones if {@code backwards} is set. A
+   * shorter range is returned whole.
+   */
   public IndexRange take(long count, boolean backwards) {
     long taken = Math.min(count, length());
     return backwards ? between(to - taken, to) : between(from, from + taken);
   }
 
-  /** What {@link #take} leaves. */
+  /** Returns this range without the positions that {@link #take} returns for the same arguments. */
   public IndexRange skip(long count, boolean backwards) {
     return take(Math.max(0, length() - count), !backwards);
   }

@@ -13,15 +13,19 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** COMMAND, and the HELP of every command that has subcommands. */
+/** Implements COMMAND, and the HELP subcommand of every command that has subcommands. */
 final class Introspection {
-  /** A short name asks for a long answer, so there is a limit. */
+  /**
+   * The maximum number of command names per request. Without a limit, a small request could produce
+   * a huge reply.
+   */
   private static final int MAX_NAMES = 1024;
 
   private final CommandTable table;
 
   /**
-   * @param table may still be empty, as these commands are part of it
+   * Creates the handlers for a table. The table may still be empty, because these commands are
+   * themselves added to it.
    */
   Introspection(CommandTable table) {
     this.table = table;
@@ -135,7 +139,10 @@ final class Introspection {
     return Reply.map(replies);
   }
 
-  /** Without names, all commands. */
+  /**
+   * Returns the command for each name, with null for an unknown name. Returns all top-level
+   * commands if no names are given.
+   */
   private List<@Nullable CommandSpec> named(List<ByteString> names) {
     if (names.isEmpty()) {
       return new ArrayList<@Nullable CommandSpec>(table.commands());

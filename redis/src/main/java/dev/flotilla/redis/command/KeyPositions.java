@@ -6,41 +6,50 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToIntFunction;
 
-/** Which of a command's arguments are keys. The command's name has the index 0. */
+/**
+ * Describes which arguments of a Redis command are keys, like Redis's key specifications. The
+ * command name is at index 0.
+ */
 public sealed interface KeyPositions {
   KeyPositions NONE = new Range(0, 0, 0);
 
-  /** As in GET. */
+  /** The first argument is the only key, as in GET. */
   KeyPositions FIRST = new Range(1, 1, 1);
 
-  /** As in RENAME. */
+  /** The first two arguments are keys, as in RENAME. */
   KeyPositions FIRST_TWO = new Range(1, 2, 1);
 
-  /** As in DEL. */
+  /** All arguments are keys, as in DEL. */
   KeyPositions ALL = new Range(1, -1, 1);
 
-  /** As in BLPOP. */
+  /** All arguments but the last are keys, as in BLPOP. */
   KeyPositions ALL_BUT_LAST = new Range(1, -2, 1);
 
-  /** As in XREAD. */
+  /** The keys follow the STREAMS keyword, as in XREAD. */
   KeyPositions STREAMS = new Streams(1);
 
-  /** The keys among these arguments. Arguments that make no sense have none. */
+  /** Returns the keys among the arguments, or an empty list if the arguments are malformed. */
   List<ByteString> keys(List<ByteString> arguments);
 
-  /** The number of keys is at this index, and they follow it, as in EVAL. */
+  /**
+   * Returns the positions for a command such as EVAL, whose keys follow a key count at the given
+   * index.
+   */
   static KeyPositions counted(int index) {
     return new Counted(index, 1);
   }
 
-  /** A destination, and then counted keys, as in ZUNIONSTORE. */
+  /**
+   * Returns the positions for a command such as ZUNIONSTORE, which takes a destination key, a key
+   * count and the source keys.
+   */
   static KeyPositions firstAndCounted(int index) {
     return new FirstAndCounted(new Counted(index, 1));
   }
 
-  /** Keys at fixed places. A negative {@code last} counts from the end. */
+  /** Keys at fixed positions. A negative {@code last} counts from the end. */
   record Range(int first, int last, int step) implements KeyPositions {
-    /** The number of keys among so many arguments. */
+    /** Returns the number of keys in a call with the given number of arguments. */
     public int count(int arguments) {
       int end = Math.min(last < 0 ? arguments + last + 1 : last + 1, arguments);
       return step == 0 || end <= first ? 0 : Math.ceilDiv(end - first, step);
@@ -63,7 +72,10 @@ public sealed interface KeyPositions {
     }
   }
 
-  /** See {@link #counted}. The step is 2 where a value follows each key, as in MSETEX. */
+  /**
+   * Keys that follow a key count at {@code index}. The step is 2 if a value follows each key, as in
+   * MSETEX.
+   */
   record Counted(int index, int step) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
@@ -77,7 +89,7 @@ public sealed interface KeyPositions {
     }
   }
 
-  /** See {@link #firstAndCounted}. */
+  /** A destination key, followed by a key count and the source keys. */
   record FirstAndCounted(Counted sources) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
@@ -92,11 +104,12 @@ public sealed interface KeyPositions {
   }
 
   /**
-   * A source, and perhaps a destination among the options, as in SORT. The last one counts.
+   * A source key and an optional destination key among the options, as in SORT with STORE. If
+   * several destinations are given, the last one is used.
    *
-   * @param firstOption its index
-   * @param storing the options that a destination follows
-   * @param values how many values any other option has
+   * @param firstOption the index of the first option
+   * @param storing the options that are followed by a destination key
+   * @param values returns the number of values that follow any other option
    */
   record FirstAndStored(int firstOption, List<String> storing, ToIntFunction<String> values)
       implements KeyPositions {
@@ -120,9 +133,9 @@ public sealed interface KeyPositions {
   }
 
   /**
-   * The first half of what follows the word STREAMS.
+   * Keys that make up the first half of the arguments after the STREAMS keyword.
    *
-   * @param earliest the first index that the word can have
+   * @param earliest the lowest index at which the keyword can appear
    */
   record Streams(int earliest) implements KeyPositions {
     @Override
@@ -138,7 +151,10 @@ public sealed interface KeyPositions {
     }
   }
 
-  /** Sharded channels, whose positions Redis gives like those of keys. */
+  /**
+   * The positions of sharded Pub/Sub channels. Redis reports them as key positions, although
+   * channels are not keys.
+   */
   record OfChannels(Range channels) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {

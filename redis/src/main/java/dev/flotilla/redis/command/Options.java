@@ -25,9 +25,7 @@ public final class Options {
   private final List<ByteString> arguments;
   private int position;
 
-  /**
-   * @param first the index of the first argument to read
-   */
+  /** Creates a cursor that starts at the argument with index {@code first}. */
   public Options(List<ByteString> arguments, int first) {
     this.arguments = arguments;
     this.position = first;
@@ -46,7 +44,10 @@ public final class Options {
     return arguments.get(position++);
   }
 
-  /** So many arguments, such as the keys that follow their number. */
+  /**
+   * Consumes and returns the next {@code count} arguments, such as the keys that follow a key
+   * count.
+   */
   public List<ByteString> next(long count) {
     require(count);
     int from = position;
@@ -54,24 +55,33 @@ public final class Options {
     return arguments.subList(from, position);
   }
 
-  /** All arguments that are left, which may be none. */
+  /** Consumes and returns all remaining arguments, if any. */
   public List<ByteString> rest() {
     return next(remaining());
   }
 
-  /** Passes the next argument if it is this word, in either case. */
+  /**
+   * Consumes the next argument if it equals the keyword, ignoring case, and returns whether it
+   * matched.
+   */
   public boolean take(String word) {
     return take(word, 0);
   }
 
-  /** The same for an option that counts as one only if at least so many values follow it. */
+  /**
+   * Consumes the next argument if it equals the keyword and at least {@code values} arguments
+   * follow, and returns whether it matched.
+   */
   public boolean take(String word, int values) {
     boolean found = remaining() > values && Arguments.is(arguments.get(position), word);
     position += found ? 1 : 0;
     return found;
   }
 
-  /** Passes the next argument if it is the name of one of these constants, and returns that. */
+  /**
+   * Consumes the next argument if it names one of the constants. Returns that constant, or null if
+   * none matches.
+   */
   public <E extends Enum<E>> @Nullable E takeOneOf(List<E> choices) {
     for (E choice : choices) {
       if (take(choice.name())) {
@@ -81,7 +91,7 @@ public final class Options {
     return null;
   }
 
-  /** Passes the next argument, which must be this word. */
+  /** Consumes the given keyword, or throws a syntax error if the next argument is anything else. */
   public Options expect(String word) {
     if (!take(word)) {
       throw Errors.syntax();
@@ -89,7 +99,7 @@ public final class Options {
     return this;
   }
 
-  /** The next argument in upper case, for a {@code switch}. */
+  /** Consumes the next argument and returns it in upper case, for use in a {@code switch}. */
   public String keyword() {
     return Arguments.keyword(next());
   }
@@ -98,12 +108,18 @@ public final class Options {
     return Arguments.integer(next());
   }
 
-  /** An integer from {@code min} to {@code max}. The error replaces those of a bad value. */
+  /**
+   * Consumes an integer between {@code min} and {@code max}, inclusive. A malformed or out-of-range
+   * value fails with the given error text.
+   */
   public long integer(long min, long max, String error) {
     return Arguments.integer(next(), min, max, error);
   }
 
-  /** Refuses fewer arguments, where Redis counts an option's values before it looks at them. */
+  /**
+   * Throws a syntax error unless at least {@code count} arguments remain. Use this where Redis
+   * checks the number of an option's values before parsing them.
+   */
   public Options require(long count) {
     if (count > remaining()) {
       throw Errors.syntax();
@@ -111,7 +127,7 @@ public final class Options {
     return this;
   }
 
-  /** Refuses further arguments. */
+  /** Throws a syntax error if any arguments remain. */
   public void end() {
     if (hasNext()) {
       throw Errors.syntax();

@@ -6,24 +6,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A SET, SETEX or PSETEX that needs neither the key nor the time: its group counts the time to live
- * from the commit.
+ * A SET, SETEX or PSETEX that can be sent as a blind write, without reading the key or the clock.
+ * The key's Raft group measures the TTL from the commit.
  *
- * @param ttlMillis 0 = no expiry
+ * @param ttlMillis the TTL, or 0 if the key does not expire
  */
 public record PlainSet(ByteString value, long ttlMillis) {
-  /** Far from any overflow, whose errors are left to the command's handler. */
+  /**
+   * A bound far below any overflow. Larger TTLs take the command's regular handler, which reports
+   * overflow errors.
+   */
   private static final long MAX_TTL = 1L << 40;
 
-  /** Where a command has its value and its time to live. */
+  /** The positions of the value and the TTL in a command's arguments. */
   public enum Form implements CommandTrait {
-    /** The value, and then perhaps EX or PX. */
+    /** The value comes first, optionally followed by EX or PX, as in SET. */
     WITH_OPTIONS,
     SECONDS_FIRST,
     MILLISECONDS_FIRST
   }
 
-  /** Null for any other command, and for one whose handler would find an error. */
+  /**
+   * Parses a call as a plain SET. Returns null for any other call, including one that the regular
+   * handler would reject.
+   */
   public static @Nullable PlainSet parse(
       CommandSpec spec, List<ByteString> arguments, int maxValueBytes) {
     Form form = spec.plainSet();

@@ -9,22 +9,27 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the commands share that take from the first of several keys, or wait for one. */
+/**
+ * Helpers for the commands that pop from the first non-empty of several keys, or block until a key
+ * has data, such as LMPOP and BLPOP.
+ */
 public final class Pops {
   private static final String NEGATIVE_TIMEOUT = "ERR timeout is negative";
 
   private Pops() {}
 
   /**
-   * The arguments of LMPOP, ZMPOP and their blocking forms.
+   * The parsed arguments of LMPOP, ZMPOP and their blocking variants.
    *
-   * @param fromEnd whether they say RIGHT or MAX
+   * @param fromEnd whether the direction is RIGHT or MAX
    */
   public record Several(List<ByteString> keys, boolean fromEnd, long count) {
     /**
-     * @param index of the number of keys
-     * @param start the word for the collection's start
-     * @param end the word for its end
+     * Parses the keys, the direction and the optional COUNT.
+     *
+     * @param index the index of the {@code numkeys} argument
+     * @param start the keyword for the start of the collection, such as LEFT
+     * @param end the keyword for the end of the collection, such as RIGHT
      */
     public static Several parse(List<ByteString> arguments, int index, String start, String end) {
       Options options = new Options(arguments, index);
@@ -40,7 +45,10 @@ public final class Pops {
     }
   }
 
-  /** Which of two words the argument is. */
+  /**
+   * Returns true if the argument is the {@code end} keyword, and false if it is the {@code start}
+   * keyword. Anything else is a syntax error.
+   */
   public static boolean isEnd(ByteString argument, String start, String end) {
     if (Arguments.is(argument, start)) {
       return false;
@@ -51,7 +59,7 @@ public final class Pops {
     throw Errors.syntax();
   }
 
-  /** The first of the keys for which {@link #isPresent} holds. */
+  /** Returns the first key for which {@link #isPresent} is true, or null if there is none. */
   public static @Nullable ByteString firstPresent(
       CommandContext context, List<ByteString> keys, KeyType type) {
     for (ByteString key : keys) {
@@ -63,15 +71,17 @@ public final class Pops {
   }
 
   /**
-   * Whether the key exists. Another type is an error only until the command has blocked; from then
-   * on the command goes on waiting, as in Redis.
+   * Returns whether the key exists with the given type. As in Redis, a key of another type is an
+   * error before the command has blocked, and is ignored afterwards.
    */
   public static boolean isPresent(CommandContext context, ByteString key, KeyType type) {
     Item item = context.isRetry() ? context.get(key) : context.get(key, type);
     return item != null && item.type() == type;
   }
 
-  /** A timeout in seconds, as milliseconds that are rounded up. Zero means none. */
+  /**
+   * Parses a timeout in seconds, and returns it in milliseconds, rounded up. Zero means no timeout.
+   */
   public static long timeoutOfSeconds(ByteString argument) {
     String error = "ERR timeout is not a float or out of range";
     Arguments.longDouble(argument, error);
@@ -85,7 +95,7 @@ public final class Pops {
     return (long) millis;
   }
 
-  /** A timeout in milliseconds. Zero means none. */
+  /** Parses a timeout in milliseconds. Zero means no timeout. */
   public static long timeoutOfMillis(ByteString argument) {
     long millis = Arguments.integer(argument, "ERR timeout is not an integer or out of range");
     if (millis < 0) {

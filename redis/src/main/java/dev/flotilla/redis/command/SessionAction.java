@@ -1,8 +1,11 @@
 package dev.flotilla.redis.command;
 
-/** What a connection's session does for a command, in place of or beside running its handler. */
+/**
+ * The special handling that a connection's session gives a command, instead of or in addition to
+ * running the command's handler.
+ */
 public enum SessionAction implements CommandTrait {
-  /** It only has the handler run. */
+  /** Only runs the command's handler. */
   NONE,
   BEGIN_MULTI,
   EXEC,
@@ -10,14 +13,14 @@ public enum SessionAction implements CommandTrait {
   WATCH,
   UNWATCH,
   SELECT,
-  /** Deletes the keys of the selected database in steps. */
+  /** Deletes the keys of the selected database in batches. */
   FLUSH_DATABASE,
   FLUSH_ALL_DATABASES,
-  /** Waits for this balancer's earlier changes of the channel's subscribers. */
+  /** Waits for this balancer's pending subscription changes on the channel before publishing. */
   PUBLISH,
-  /** Waits until the other balancers' counts of subscribers are read. */
+  /** Waits until the subscriber counts of the other balancers have been read. */
   COUNT_SUBSCRIBERS,
-  /** Answers in the form of a message while the connection is a subscriber in RESP2. */
+  /** Replies in the format of a Pub/Sub message if the connection is a RESP2 subscriber. */
   PING,
   SUBSCRIBE,
   SUBSCRIBE_TO_PATTERNS,

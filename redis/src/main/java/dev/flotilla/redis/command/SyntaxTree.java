@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Turns a command's syntax into the arguments of COMMAND DOCS, which give redis-cli its hints. */
+/**
+ * A recursive-descent parser that converts a command's syntax string into the argument descriptions
+ * of COMMAND DOCS, which redis-cli uses for its hints.
+ */
 final class SyntaxTree {
   private static final List<String> KEYS = List.of("key", "newkey", "source", "destination");
 
@@ -49,9 +52,7 @@ final class SyntaxTree {
     Collections.addAll(tokens, syntax.replaceAll("[\\[\\]()|]", " $0 ").trim().split(" +"));
   }
 
-  /**
-   * @param syntax not empty
-   */
+  /** Returns the argument descriptions for a syntax string, which must not be empty. */
   static Reply arguments(String syntax) {
     SyntaxTree tree = new SyntaxTree(syntax);
     Node all = tree.choice();
@@ -90,7 +91,10 @@ final class SyntaxTree {
     return group("block", nodes);
   }
 
-  /** In {@code a b [a b ...]}, the brackets only say that what is before them may be repeated. */
+  /**
+   * Adds a bracketed node as optional. The exception is a syntax like {@code a b [a b ...]}, where
+   * the brackets only mark the preceding arguments as repeatable.
+   */
   private static void addOptional(List<Node> nodes, Node inner) {
     List<Node> repeated =
         inner.type.equals("block")

@@ -2,14 +2,16 @@ package dev.flotilla.redis.command;
 
 import java.util.function.LongSupplier;
 
-/** How a command names a time. */
+/**
+ * The way a command expresses a time: in seconds or milliseconds, and relative to the current time
+ * or as a Unix timestamp.
+ */
 public enum TimeScale {
   SECONDS(1000, true),
   MILLIS(1, true),
   UNIX_SECONDS(1000, false),
   UNIX_MILLIS(1, false);
 
-  /** In milliseconds. */
   public final long unit;
 
   private final boolean relative;
@@ -20,8 +22,8 @@ public enum TimeScale {
   }
 
   /**
-   * The time that the amount 0 stands for. The clock may cost a read, so it is asked only if
-   * needed.
+   * Returns the Unix time in milliseconds that a value of 0 represents. The clock is consulted only
+   * for relative times, because doing so may require a read from the cluster.
    */
   public long origin(LongSupplier nowMillis) {
     return relative ? nowMillis.getAsLong() : 0;

@@ -1,4 +1,7 @@
-/** The table of commands, and what all commands share: their flags, keys, arguments and errors. */
+/**
+ * The Redis command table, and what all commands share: flags, key positions, argument parsing and
+ * error messages.
+ */
 @NullMarked
 package dev.flotilla.redis.command;
 

@@ -11,18 +11,21 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Some elements of a key by their ranks, for a person who looks at it. Only the parts that hold
- * them are read. Ranks shift when the collection changes, so pages do not add up to a copy.
+ * A range of a key's elements, selected by rank, for interactive browsing. Only the B+tree pages
+ * that contain these elements are read. Ranks shift when the collection changes, so consecutive
+ * ranges do not form a consistent copy.
  *
- * @param size the number of all elements; a string is one
- * @param elements fewer than were asked for if they exceed about 1 MiB
+ * @param size the total number of elements in the key; a string counts as one
+ * @param elements the elements, which are fewer than requested if they would exceed about 1 MiB
  */
 public record CollectionPage(KeyType type, long size, List<Element> elements) {
 
   /**
-   * @param answer to {@link CollectionReader#request}
-   * @return empty if the key is absent
-   * @throws DumpException if it cannot be read
+   * Reads up to {@code count} elements, starting at rank {@code from}.
+   *
+   * @param answer the response to {@link CollectionReader#request}
+   * @return the elements, or empty if the key does not exist
+   * @throws DumpException if the key cannot be read
    */
   public static Optional<CollectionPage> read(
       Function<KvRequest, KvAnswer> cluster,

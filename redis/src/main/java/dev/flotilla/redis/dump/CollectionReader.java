@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a key of any type in pieces. An element that is there all the time is read once, except in
- * a list that {@linkplain #hasShifted shifts}. All methods may throw {@link DumpException}.
+ * Reads a Redis key of any type from the cluster in chunks. An element that exists throughout the
+ * read is returned exactly once, except in a list whose positions {@linkplain #hasShifted shift}.
+ * All methods may throw {@link DumpException}.
  */
 public final class CollectionReader {
   private final ByteString key;
@@ -54,20 +55,27 @@ public final class CollectionReader {
     this.rest = view.run(transfer::begin);
   }
 
-  /** The first request for a key. Those of many keys may be under way together. */
+  /**
+   * Returns the initial read request for a key. The requests of many keys may be in flight
+   * concurrently.
+   */
   public static KvRequest request(ByteString key) {
     return RemoteKey.read(key, List.of());
   }
 
-  /** Combines the first requests of several keys. The answer has a result for each. */
+  /**
+   * Returns one request that combines the initial reads of several keys. The response has one
+   * result per key.
+   */
   public static KvRequest request(List<ByteString> keys) {
     return new KvRequest.Txn(
         keys.stream().map(key -> RemoteKey.readOperation(key, List.of())).toList());
   }
 
   /**
-   * @param answer to {@link #request}
-   * @return empty if the key is absent
+   * Opens a reader, or returns empty if the key does not exist.
+   *
+   * @param answer the response to {@link #request}
    */
   public static Optional<CollectionReader> open(
       Function<KvRequest, KvAnswer> cluster, ByteString key, KvAnswer answer) {
@@ -84,37 +92,51 @@ public final class CollectionReader {
     return revision;
   }
 
-  /** 0 = never. */
+  /** Returns the key's expiry time, or 0 if the key does not expire. */
   public long expiresAtMillis() {
     return first.expiresAtMillis();
   }
 
-  /** Null unless the type has one. */
+  /**
+   * Returns the collection's metadata, such as a stream's last ID, or null if the type has none.
+   */
   public @Nullable CollectionHeader header() {
     return header;
   }
 
-  /** How many consumer groups a stream had when it was opened. */
+  /** Returns the number of consumer groups that a stream had when this reader was opened. */
   public long groups() {
     return groups;
   }
 
-  /** Whether a list has changed between two pieces, so that elements may be missing or repeated. */
+  /**
+   * Returns whether the key is a list that changed between two chunks, so that elements may be
+   * missing or repeated.
+   */
   public boolean hasShifted() {
     return shifted;
   }
 
-  /** Whether the pieces may not be of one instant. */
+  /**
+   * Returns whether the collection changed during the read, so that the chunks may not form a
+   * consistent snapshot.
+   */
   public boolean hasChanged() {
     return view.newRoots() > 0;
   }
 
-  /** Whether the key was deleted or made anew, so that elements may be missing or repeated. */
+  /**
+   * Returns whether the key was deleted or recreated during the read, so that elements may be
+   * missing or repeated.
+   */
   public boolean wasReplaced() {
     return replaced;
   }
 
-  /** The next piece; empty after the last. A string is one piece with its value. */
+  /**
+   * Returns the next chunk, or an empty list after the last one. A string is returned as a single
+   * chunk that contains its value.
+   */
   public List<Element> next() {
     while (rest != null && Element.firstPiece(unread) == unread.size()) {
       int rootsBefore = view.newRoots();
@@ -131,7 +153,7 @@ public final class CollectionReader {
     return taken;
   }
 
-  /** Whether another piece follows the one that {@link #next} has given. */
+  /** Returns whether another chunk follows the one that {@link #next} last returned. */
   public boolean hasMore() {
     return !unread.isEmpty();
   }

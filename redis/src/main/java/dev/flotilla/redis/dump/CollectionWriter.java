@@ -16,11 +16,14 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Stores a collection that is too large for one request, so that it appears whole or not at all.
+ * Stores a collection that is too large for one request, so that it becomes visible atomically. A
+ * collection is a B+tree whose root is the key's value and whose other pages are parts (sub-records
+ * of the key).
  *
- * <p>Each request adds pages under {@link StoredCollection#IMPORT_PLACEHOLDER}, and the last one
- * sets the real root. Each demands the revision of the one before. If the writer is killed, the
- * placeholder expires with its pages, or the next writer replaces it.
+ * <p>Each request adds pages while the key's value is {@link StoredCollection#IMPORT_PLACEHOLDER},
+ * and the last request sets the real root. Each request is conditional on the revision that the
+ * previous one produced. If the writer is killed, the placeholder expires together with its pages,
+ * or the next writer replaces it.
  */
 public final class CollectionWriter {
   private static final long PLACEHOLDER_TTL_MILLIS = 120_000;
@@ -29,9 +32,12 @@ public final class CollectionWriter {
   private CollectionWriter() {}
 
   /**
-   * @param root the write of the finished key without its pages; its condition may be "absent"
-   * @return false if the key exists, and the condition forbids replacing it
-   * @throws DumpException if the key is not written
+   * Writes the pages and then the root of a collection.
+   *
+   * @param root the write of the finished key without its pages, which may be conditional on the
+   *     key being absent
+   * @return false if the key exists and the condition forbids replacing it
+   * @throws DumpException if the write fails
    */
   public static boolean write(
       Function<KvRequest, KvAnswer> cluster, Put root, Iterator<PartEdit> parts) {
@@ -67,7 +73,10 @@ public final class CollectionWriter {
     }
   }
 
-  /** A placeholder that an earlier import has left counts as absent. */
+  /**
+   * Returns the condition for the first request. A placeholder left by an earlier import counts as
+   * an absent key.
+   */
   private static Condition firstCondition(Function<KvRequest, KvAnswer> cluster, Put root) {
     if (root.getCondition().hasAbsent()
         && cluster.apply(CollectionReader.request(root.getKey()))
@@ -85,7 +94,10 @@ public final class CollectionWriter {
     return cluster.apply(new KvRequest.Txn(List.of(Command.newBuilder().setPut(put).build())));
   }
 
-  /** Returns the condition for the request after the one with this answer. */
+  /**
+   * Returns the condition for the next request, given the response to the previous one. Throws if
+   * the previous request failed.
+   */
   private static Condition following(KvAnswer answer) {
     if (answer instanceof KvAnswer.Committed done) {
       return Conditions.revisionIs(done.results().getFirst().getRevision());

@@ -5,7 +5,10 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.Refusals;
 import org.jspecify.annotations.Nullable;
 
-/** A collection could not be read or written. The message is a sentence without its full stop. */
+/**
+ * Thrown when a collection cannot be read or written, for example during an export or import. The
+ * message is a sentence without a final period.
+ */
 public final class DumpException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -16,18 +19,24 @@ public final class DumpException extends RuntimeException {
     this.isOfCluster = false;
   }
 
-  /** For the answer to a request of one operation, which has failed. */
+  /** Creates an exception from the response to a failed single-operation request. */
   DumpException(KvAnswer answer) {
     super(Refusals.reason(cause(answer)));
     this.isOfCluster = !isTooLarge(answer);
   }
 
-  /** Whether the cause is not this key's content, so that other keys would fail too. */
+  /**
+   * Returns whether the failure is unrelated to this key's content, so that other keys would fail
+   * too.
+   */
   public boolean isOfCluster() {
     return isOfCluster;
   }
 
-  /** Returns the failure of the operation that has failed a transaction, or else the answer. */
+  /**
+   * Returns the failure of the operation that aborted a transaction. Any other response is returned
+   * unchanged.
+   */
   public static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }

@@ -5,17 +5,19 @@ import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import java.util.List;
 
-/** An element of a collection of any type. */
+/**
+ * An element of a Redis collection of any type, independent of its stored format. Exports and
+ * imports transfer elements in chunks of bounded size.
+ */
 public sealed interface Element {
-  /** A piece has at most this many elements. */
   int MAX_IN_PIECE = 1_000;
 
-  /** A piece ends before the element that would make it larger, unless that is its first. */
+  /** The maximum size of a chunk, unless the chunk consists of a single larger element. */
   int MAX_PIECE_BYTES = 1 << 20;
 
   long bytes();
 
-  /** How many of the first elements make a piece. */
+  /** Returns how many elements from the start of the list fit into one chunk. */
   static int firstPiece(List<Element> elements) {
     long bytes = 0;
     int count = 0;
@@ -29,7 +31,7 @@ public sealed interface Element {
     return count;
   }
 
-  /** Of a list or a set. */
+  /** An element of a list, a member of a set, or the value of a string. */
   record Value(ByteString value) implements Element {
     @Override
     public long bytes() {
@@ -38,10 +40,10 @@ public sealed interface Element {
   }
 
   /**
-   * A field of a hash, or of a stream's entry.
+   * A field of a hash or of a stream entry.
    *
-   * @param expiresAtMillis 0 = never. Valkey allows later deadlines than Redis, and those become
-   *     Redis's latest
+   * @param expiresAtMillis the expiry time, or 0 if the field does not expire. Valkey allows later
+   *     times than Redis, and those are clamped to Redis's maximum.
    */
   record Field(ByteString name, ByteString value, long expiresAtMillis) implements Element {
     public Field {
@@ -66,7 +68,7 @@ public sealed interface Element {
     }
   }
 
-  /** Of a sorted set. */
+  /** A member of a sorted set with its score. */
   record Scored(ByteString member, double score) implements Element {
     @Override
     public long bytes() {
@@ -74,23 +76,28 @@ public sealed interface Element {
     }
   }
 
-  /** Of a stream. */
+  /** An entry of a stream. */
   record Entry(Id id, List<Field> fields) implements Element {
     @Override
     public long bytes() {
-      // Empty fields take room too.
+      // The fixed overhead ensures that empty fields count too.
       return fields.stream().mapToLong(field -> field.bytes() + Long.BYTES).sum();
     }
   }
 
-  /** Of a stream's consumer group. These follow the entries, and a group precedes its own. */
+  /**
+   * An element that belongs to a stream's consumer group. Such elements follow the stream's
+   * entries, and a group precedes its consumers and pending entries.
+   */
   sealed interface OfGroup extends Element {
-    /** The group's name. */
+    /** Returns the name of the consumer group. */
     ByteString group();
   }
 
   /**
-   * @param entriesRead -1 = unknown
+   * A consumer group and its position in the stream.
+   *
+   * @param entriesRead the number of entries that the group has read, or -1 if unknown
    */
   record Group(ByteString group, Id lastId, long entriesRead) implements OfGroup {
     @Override
@@ -100,7 +107,10 @@ public sealed interface Element {
   }
 
   /**
-   * @param activeAtMillis -1 = never
+   * A consumer of a group.
+   *
+   * @param activeAtMillis the time of the consumer's last successful read or claim, or -1 if there
+   *     was none
    */
   record Consumer(ByteString group, ByteString name, long seenAtMillis, long activeAtMillis)
       implements OfGroup {
@@ -110,7 +120,10 @@ public sealed interface Element {
     }
   }
 
-  /** An entry that a consumer has not acknowledged. The stream may no longer have it. */
+  /**
+   * An entry that was delivered to a consumer but not acknowledged. The entry may since have been
+   * deleted from the stream.
+   */
   record Pending(
       ByteString group, Id id, ByteString consumer, long deliveredAtMillis, long deliveries)
       implements OfGroup {

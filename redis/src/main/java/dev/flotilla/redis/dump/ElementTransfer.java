@@ -18,37 +18,45 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns what one key stores into {@link Element}s, and back. Every method and every step runs in
- * {@link RemoteKey#run}, and so may be repeated.
+ * Converts between the stored form of one Redis key and a sequence of {@link Element}s, with one
+ * implementation per kind of key. Every method and every read step must be repeatable, because
+ * {@link RemoteKey#run} runs it again after fetching missing B+tree pages.
  */
 interface ElementTransfer {
   /**
-   * @param rest reads the elements after these; null if there are none
+   * The result of one read step.
+   *
+   * @param rest the step that reads the following elements, or null if there are none
    */
   record Step(List<? extends Element> elements, @Nullable Supplier<Step> rest) {}
 
-  /** Gives the first step of reading all elements. */
+  /** Returns the first step of reading all elements. */
   Supplier<Step> begin();
 
   default @Nullable CollectionHeader header() {
     return null;
   }
 
-  /** The number of consumer groups. */
+  /** Returns the number of consumer groups, which only streams have. */
   default long groups() {
     return 0;
   }
 
-  /** The elements between two ranks. */
+  /** Returns the elements from rank {@code from}, inclusive, to rank {@code to}, exclusive. */
   CollectionPage page(long from, long to);
 
   /**
-   * @param header after these elements; null = it follows from them
+   * Adds elements to the key.
+   *
+   * @param header the collection's metadata after the addition, or null to derive it from the
+   *     elements
    */
   void add(List<Element> elements, @Nullable CollectionHeader header);
 
   /**
-   * @throws DumpException if the type is a later release's
+   * Returns the implementation for a key type.
+   *
+   * @throws DumpException if the type was introduced by a later release
    */
   static ElementTransfer of(KeyType type, KeyView view, ByteString key) {
     return switch (type) {
@@ -95,7 +103,7 @@ interface ElementTransfer {
     return new TreeZSet.Scored(scored.member(), scored.score());
   }
 
-  /** A string is one element. */
+  /** Transfers a string as a single element. */
   record OfString(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
@@ -114,7 +122,10 @@ interface ElementTransfer {
     }
   }
 
-  /** A list ends where it did at first, so that no writer can keep the reader busy. */
+  /**
+   * Transfers a list. Reading stops at the list's initial length, so that concurrent writers cannot
+   * prolong it indefinitely.
+   */
   record OfList(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
@@ -140,7 +151,10 @@ interface ElementTransfer {
     }
   }
 
-  /** A set, a hash or a sorted set. It is read by a scan, which no writer shifts. */
+  /**
+   * Transfers a set, a hash or a sorted set. Reading uses a cursor scan in hash order, whose
+   * position is unaffected by concurrent writes.
+   */
   record ByHash<T, C extends StoredCollection<T>>(
       Supplier<C> open, Scan<T, C> scan, Function<T, Element> element, Function<Element, T> stored)
       implements ElementTransfer {

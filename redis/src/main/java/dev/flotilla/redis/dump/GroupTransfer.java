@@ -16,16 +16,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of a stream as elements. A group's position is read before its pending entries. So
- * while consumers work, the copy may deliver an entry again, but it loses none.
+ * Converts between a stream's consumer groups and {@link Element}s, for export and import. A
+ * group's last delivered ID is read before its pending entries. If consumers are active during an
+ * export, the copy may therefore redeliver an entry, but never loses one.
  *
- * @param first the stream's header when its reading began
+ * @param first the stream's header at the start of the read
  */
 record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
   /**
-   * Reads the next group and all that follow it.
+   * Reads the next consumer group. The returned step continues with that group's consumers and
+   * pending entries, and then with the remaining groups.
    *
-   * @param after null to begin with the first
+   * @param after the name of the previous group, or null to start with the first
    */
   Step groups(@Nullable ByteString after) {
     TreeStream stream = TreeStream.open(view, key);
@@ -42,7 +44,10 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     return new Step(List.of(element), () -> consumers(group, null, end));
   }
 
-  /** Whether an id was added after the reading began, so that the copy lacks it. */
+  /**
+   * Returns whether the ID was added after the read started, and is therefore missing from the
+   * copy.
+   */
   private boolean isNewer(Id id, TreeStream stream) {
     return id.compareTo(first.lastId()) > 0
         && id.compareTo(StreamHeader.decode(stream.header()).lastId()) <= 0;
@@ -96,7 +101,10 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     return now != null && now.number() == group.number();
   }
 
-  /** After a page that is missing it goes on, to find the other pages that it needs. */
+  /**
+   * Adds a group, a consumer or a pending entry to the stream. If a B+tree page is not loaded yet,
+   * validation is skipped and the method continues, to discover the other pages that it needs.
+   */
   static void add(TreeStream stream, Element.OfGroup element) {
     StreamGroups groups = stream.groups();
     Group group = groups.find(checked(element.group()));

@@ -13,9 +13,15 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Pages by number: the first in memory, and the rest in a temporary file. */
+/**
+ * Temporary storage for the numbered pages of a B+tree under construction. The first pages are kept
+ * in memory, and the rest spill to a temporary file.
+ */
 final class PageFile implements AutoCloseable {
-  /** A page that fills up stays in its place in the file. */
+  /**
+   * The minimum file space allocated per page, so that a growing page can usually be rewritten in
+   * place.
+   */
   private static final int MIN_SLOT_BYTES = 2_100;
 
   private final Supplier<SeekableByteChannel> files;
@@ -37,14 +43,12 @@ final class PageFile implements AutoCloseable {
     return bytes;
   }
 
-  /** Returns the number after the highest page's. */
+  /** Returns the highest page number plus one. */
   int end() {
     return end;
   }
 
-  /**
-   * @param page empty to delete the page
-   */
+  /** Stores a page, or deletes it if {@code page} is empty. */
   void put(int number, ByteString page) {
     end = Math.max(end, number + 1);
     if (end > lengths.length) {
@@ -75,7 +79,7 @@ final class PageFile implements AutoCloseable {
     }
   }
 
-  /** Returns an empty string if there is no such page. */
+  /** Returns the page, or an empty byte string if there is no such page. */
   ByteString get(int number) {
     if (number < inMemory.size()) {
       return inMemory.get(number);

@@ -28,11 +28,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One collection in the cluster, as the view that a tree needs.
+ * Gives the B+tree code access to one collection in the cluster, and fetches pages on demand. The
+ * tree's root is the key's value, and the other pages are parts (numbered sub-records of the key).
+ * A parent refers to a page by its number and its stamp, a random ID of the page's version.
  *
- * <p>It keeps its root for as long as the pages that it needs are unchanged, so that ranks stay
- * what they were. When one has changed, it takes the new root, and reads all pages of the step
- * again together with it.
+ * <p>The view keeps its root as long as the pages it needs are unchanged, so that ranks remain
+ * stable. When a page has changed, the view adopts the new root, and rereads all pages of the
+ * current step together with that root.
  */
 final class RemoteKey extends TreeView {
   private static final long CACHE_BYTES = 48 << 20;
@@ -46,10 +48,11 @@ final class RemoteKey extends TreeView {
   private @Nullable Item item;
   private int newRoots;
 
-  // Of the present step. The cache may drop a page, or refuse a large one.
+  // The pages fetched for the current step. They are kept here because the cache may evict a page
+  // or reject a large one.
   private final Map<Long, ByteString> fetched = new HashMap<>();
 
-  // Of the present run, by the parts' numbers.
+  // The following fields describe the current run of the step. Pages are identified by part number.
   private final Map<Long, Long> missingStamps = new LinkedHashMap<>();
   private final Set<Long> used = new LinkedHashSet<>();
   private final Set<Long> ahead = new LinkedHashSet<>();
@@ -76,7 +79,7 @@ final class RemoteKey extends TreeView {
         .build();
   }
 
-  /** The result in the answer to a {@link #read}. */
+  /** Extracts the result from the response to a {@link #read}, or throws if the request failed. */
   static CommandResult resultOf(KvAnswer answer) {
     if (answer instanceof KvAnswer.Committed read) {
       return read.results().getFirst();
@@ -84,7 +87,7 @@ final class RemoteKey extends TreeView {
     throw new DumpException(answer);
   }
 
-  /** Null if the key is absent. */
+  /** Returns the item that was read, or null if the key does not exist. */
   static @Nullable Item itemOf(CommandResult read) {
     if (read.getStatus() == Status.STATUS_NOT_FOUND) {
       return null;
@@ -92,12 +95,15 @@ final class RemoteKey extends TreeView {
     return Item.ofStored(read.getType(), read.getValue(), read.getExpiresAtMillis());
   }
 
-  /** How often the collection was found changed. */
+  /** Returns how many times the collection was found to have changed. */
   int newRoots() {
     return newRoots;
   }
 
-  /** Runs a step until it has had all its pages. */
+  /**
+   * Runs a step (an operation on the tree) repeatedly, fetching the missing pages after each run,
+   * until no page is missing.
+   */
   <T extends @Nullable Object> T run(Supplier<T> step) {
     fetched.clear();
     int rootsBefore = newRoots;
@@ -159,7 +165,7 @@ final class RemoteKey extends TreeView {
     return part != null && PageCache.hasStamp(part, stamp) ? part : cache.get(key, number, stamp);
   }
 
-  /** What the last step has written, without a condition or an expiry. */
+  /** Returns the write that the last step produced, without a condition or an expiry. */
   Put.Builder written() {
     return write;
   }

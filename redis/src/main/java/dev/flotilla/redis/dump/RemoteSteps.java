@@ -18,9 +18,10 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs code that was written for a command's view on one collection of the cluster, at one instant.
- * A step may run several times. Methods throw {@link DumpException}, also for a step's {@link
- * CommandError}.
+ * Atomically runs a step (a function written against the {@link KeyView} of command handlers) on
+ * one collection in the cluster, outside the command engine. The step may run several times,
+ * because pages are fetched on demand and its write uses optimistic concurrency control. All
+ * failures, including a step's {@link CommandError}, are thrown as {@link DumpException}.
  */
 public final class RemoteSteps {
   private static final int MAX_ATTEMPTS = 10;
@@ -28,8 +29,10 @@ public final class RemoteSteps {
   private RemoteSteps() {}
 
   /**
-   * @param random makes the stamps of the pages that the step writes
-   * @return what the step has returned in the run whose changes, if it has any, are stored
+   * Runs the step and commits its changes, if any.
+   *
+   * @param random generates the version IDs of the B+tree pages that the step writes
+   * @return the result of the step's final, successful run
    */
   public static <T> T run(
       Function<KvRequest, KvAnswer> cluster,

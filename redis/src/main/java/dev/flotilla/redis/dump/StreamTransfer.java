@@ -14,7 +14,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A stream ends where it did at first, so that no writer can keep the reader busy. */
+/**
+ * Converts between a stored stream and {@link Element}s, for export and import. Reading stops at
+ * the ID that was last when the read started, so that concurrent writers cannot prolong it
+ * indefinitely.
+ */
 record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   @Override
   public Supplier<Step> begin() {

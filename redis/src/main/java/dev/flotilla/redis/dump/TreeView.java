@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyView;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a {@link KeyView} that the trees of one collection use outside a command. */
+/**
+ * A base class for a {@link KeyView} that gives access to one collection's B+trees outside a
+ * command. The methods that the trees never call throw {@link UnsupportedOperationException}.
+ */
 abstract class TreeView implements KeyView {
   @Override
   public final @Nullable ByteString part(ByteString key, long number) {

@@ -18,14 +18,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the stored form of one value, a root and its pages, without a cluster. So each page is
- * sent once, however scattered the elements are. Memory is bounded; methods may throw {@link
- * UncheckedIOException} for the temporary file.
+ * Builds the stored form of one Redis value locally: the root of a B+tree, and its other pages as
+ * parts (sub-records of the key). An import therefore sends each page only once, in whatever order
+ * the elements arrive. Memory is bounded by spilling pages to a temporary file, so methods may
+ * throw {@link UncheckedIOException}.
  */
 public final class ValueEncoder implements AutoCloseable {
   private static final long MEMORY_BYTES = 24 << 20;
 
-  /** The approximate size of an element's objects. */
+  /** The approximate heap overhead of a buffered element. */
   private static final int ELEMENT_OVERHEAD_BYTES = 96;
 
   private static final ByteString KEY = ByteString.EMPTY;
@@ -41,14 +42,18 @@ public final class ValueEncoder implements AutoCloseable {
   private boolean hasGroups;
 
   /**
-   * @param files opens an empty file that is deleted when it is closed
+   * Creates an encoder with the default memory limit.
+   *
+   * @param stamps generates the stamps (random version IDs) of the pages
+   * @param files opens an empty temporary file that is deleted when it is closed
    */
   public ValueEncoder(KeyType type, RandomGenerator stamps, Supplier<SeekableByteChannel> files) {
     this(type, stamps, files, MEMORY_BYTES);
   }
 
   /**
-   * @param memoryBytes limits the buffered elements, and likewise the pages in memory
+   * Creates an encoder whose buffered elements and in-memory pages are each limited to {@code
+   * memoryBytes}.
    */
   ValueEncoder(
       KeyType type, RandomGenerator stamps, Supplier<SeekableByteChannel> files, long memoryBytes) {
@@ -58,7 +63,10 @@ public final class ValueEncoder implements AutoCloseable {
     this.pages = new PageFile(files, memoryBytes);
   }
 
-  /** An invalid element fails only {@link #finish}, so that a file is read to the value's end. */
+  /**
+   * Adds an element. An invalid element is reported only by {@link #finish}, so that the caller
+   * still reads its input to the end of the value.
+   */
   public void add(Element element) {
     if (bufferedBytes > memoryBytes) {
       insertBuffered(null);
@@ -72,10 +80,10 @@ public final class ValueEncoder implements AutoCloseable {
   }
 
   /**
-   * Returns the root, which for a string is its value.
+   * Completes the value and returns its root, which for a string is the string itself.
    *
-   * @param header null if the elements imply it
-   * @throws DumpException if the elements contradict each other, or there are none
+   * @param header the collection's metadata, or null to derive it from the elements
+   * @throws DumpException if the elements are inconsistent, or there are none
    */
   public ByteString finish(@Nullable CollectionHeader header) {
     insertBuffered(header);
@@ -106,8 +114,8 @@ public final class ValueEncoder implements AutoCloseable {
   }
 
   private void insertBuffered(@Nullable CollectionHeader header) {
-    // One insertion holds every page that it changes. So a large tree gets small pieces, which are
-    // sorted to change neighbouring pages.
+    // An insertion keeps every page that it changes in memory. A large tree is therefore filled in
+    // small chunks, sorted so that each chunk changes adjacent pages.
     boolean isLarge = pages.bytes() > memoryBytes;
     List<Element> rest = isLarge ? inTreeOrder() : buffered;
     try {
@@ -125,7 +133,10 @@ public final class ValueEncoder implements AutoCloseable {
     bufferedBytes = 0;
   }
 
-  /** The sort is stable, so the last of several elements with one name still wins. */
+  /**
+   * Returns the buffered elements in tree order. The sort is stable, so the last of several
+   * elements with the same name still wins.
+   */
   private List<Element> inTreeOrder() {
     ToLongFunction<ByteString> places =
         root == null || !type.isByHash() ? null : StoredCollection.placesIn(root);

@@ -13,11 +13,16 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A key with all its elements, as one command reads or writes it. */
+/**
+ * The complete value of a Redis key in memory, as a single command such as DUMP or RESTORE reads or
+ * writes it.
+ */
 public record WholeValue(KeyType type, List<Element> elements, @Nullable CollectionHeader header) {
   /**
-   * @throws NotReadYet until the view has all its pages
-   * @throws LimitExceeded if it is larger than a reply may be
+   * Reads all elements of a key.
+   *
+   * @throws NotReadYet if the view has not yet loaded all pages of the collection's B+tree
+   * @throws LimitExceeded if the value exceeds the size limit of a reply
    */
   public static WholeValue read(KeyView view, ByteString key, Item item) {
     if (item.knownType() != KeyType.STRING && !TreeCopy.readAll(view, key, item.type())) {
@@ -34,10 +39,9 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
   }
 
   /**
-   * Creates the key, without an expiry.
+   * Creates the key with this value and no expiry. The key must not exist.
    *
-   * @param key is absent
-   * @throws DumpException if the elements contradict each other
+   * @throws DumpException if the elements are inconsistent
    */
   public void write(KeyView view, ByteString key) {
     ElementTransfer transfer = ElementTransfer.of(type, view, key);

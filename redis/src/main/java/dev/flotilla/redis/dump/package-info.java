@@ -1,6 +1,7 @@
 /**
- * Reads and writes whole collections in pieces, for export, import and the dashboard. It needs no
- * engine: it sends its requests through a function, and waits for their answers.
+ * Chunked reading and writing of whole Redis collections, for export, import and the dashboard. The
+ * package does not need the Redis command engine: it sends requests through a function that the
+ * caller supplies, and blocks until the responses arrive.
  */
 @NullMarked
 package dev.flotilla.redis.dump;

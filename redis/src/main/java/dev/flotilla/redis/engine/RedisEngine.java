@@ -31,7 +31,12 @@ import java.util.SplittableRandom;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
-/** Owns what the sessions of all connection loops share. It is confined to the engine loop. */
+/**
+ * Creates and owns the components that all Redis sessions of a balancer share, such as the lanes
+ * (queues of commands that share keys and run as one batch), the blocked clients and the Pub/Sub
+ * broker. The engine is confined to one event loop, the engine loop. The event loops that own
+ * client connections communicate with it by messages.
+ */
 public final class RedisEngine {
   private final CommandTable table;
   private final EngineEnvironment environment;
@@ -44,12 +49,20 @@ public final class RedisEngine {
   private final TrackedKeys trackedKeys;
   private final LaneContext laneContext;
   private final LaneScheduler lanes;
+
+  /** Saves work on blocking pops that are likely to find their keys empty. */
   private final IdlePops idlePops;
+
   private final FieldReclaimer reclaimer;
 
   /**
-   * @param cache the engine loop's read cache
-   * @param maxValueBytes the groups' limit of a value, which may rise; any thread may ask
+   * Creates the engine.
+   *
+   * @param cache the engine loop's read cache, which is kept current by roll calls (ReadIndex-style
+   *     quorum checks)
+   * @param maxValueBytes supplies the cluster's value size limit, which may increase; called from
+   *     any thread
+   * @param largeJobs the limits for commands that are too large for an ordinary transaction
    */
   public RedisEngine(
       KvService router,
@@ -98,7 +111,7 @@ public final class RedisEngine {
     reclaimer.expect(key, inMillis);
   }
 
-  /** Keeps up the removal of expired hash fields. Call it once per second. */
+  /** Drives the background removal of expired hash fields. Call this method once per second. */
   public void reclaimFields() {
     reclaimer.tick();
   }
@@ -108,9 +121,10 @@ public final class RedisEngine {
   }
 
   /**
-   * Connects a connection loop to the engine, before either is in use.
+   * Connects an event loop that owns client connections to the engine. Call this method before
+   * either is in use.
    *
-   * @param cache that loop's read cache
+   * @param cache the read cache of that loop
    */
   public SessionContext attach(IoLoop loop, RollCalls cache) {
     LoopLink link = new LoopLink(loop, environment.loop());
@@ -156,7 +170,7 @@ public final class RedisEngine {
     return lanes.memory();
   }
 
-  /** Whether no command is in a lane or holds memory. */
+  /** Returns whether no command is in a lane or holds memory. */
   public boolean isIdle() {
     return lanes.isIdle();
   }

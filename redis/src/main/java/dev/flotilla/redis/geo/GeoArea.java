@@ -4,15 +4,19 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * A circle or a box around a place.
+ * The search area of a GEO query: a circle or a box around a center point.
  *
- * @param halfWidth in meters; a circle has its radius here and as {@code halfHeight}
+ * @param halfWidth half of the width in meters; for a circle, both this and {@code halfHeight} are
+ *     the radius
  */
 record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeight) {
-  /** Half of the equator on the map. */
+  /** Half the length of the equator in the Mercator projection. */
   private static final double MAP_METERS = 20037726.37;
 
-  /** Steps to the east and to the north, in the order in which Redis returns the cells' places. */
+  /**
+   * The east and north offsets of a geohash cell and its eight neighbours, in the order in which
+   * Redis returns their members.
+   */
   private static final int[][] NEIGHBOURS = {
     {0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}
   };
@@ -21,12 +25,15 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
     return new GeoArea(center, false, radius, radius);
   }
 
-  /** The meters from the center to the farthest point. */
+  /** Returns the distance in meters from the center to the farthest point of the area. */
   double reach() {
     return isBox ? Math.hypot(halfWidth, halfHeight) : halfWidth;
   }
 
-  /** The meters from the center to a place, or a negative number if that is outside. */
+  /**
+   * Returns the distance in meters from the center to the point, or a negative number if the point
+   * is outside the area.
+   */
   double distanceInside(GeoPoint place) {
     if (!isBox) {
       double distance = center.metersTo(place);
@@ -38,10 +45,13 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
     return outside ? -1 : center.metersTo(place);
   }
 
-  /** The center's cell and those of its neighbours that the area may touch. */
+  /**
+   * Returns the geohash cell that contains the center, and the neighbouring cells that the area may
+   * overlap.
+   */
   Set<GeoCell> cells() {
     double height = Math.toDegrees(halfHeight / GeoPoint.EARTH_RADIUS_METERS);
-    // The area spans the most degrees at its edge towards the pole.
+    // The area spans the most degrees of longitude at the edge nearest to the pole.
     double shrinking = Math.cos(Math.toRadians(Math.abs(center.latitude()) + height));
     double width = Math.toDegrees(halfWidth / GeoPoint.EARTH_RADIUS_METERS / shrinking);
     double north = center.latitude() + height;
@@ -71,7 +81,10 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
     return cells;
   }
 
-  /** Makes a cell about as wide as the area. Cells are narrower near the poles. */
+  /**
+   * Returns the geohash precision, in bits per axis, at which a cell is about as wide as the area.
+   * Cells are narrower near the poles.
+   */
   private int halvings() {
     if (reach() == 0) {
       return GeoCell.FINEST;

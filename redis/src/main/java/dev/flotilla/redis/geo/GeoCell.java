@@ -1,14 +1,15 @@
 package dev.flotilla.redis.geo;
 
 /**
- * A rectangle of the grid that halves the map so many times in both directions. Its geohash takes
- * turns between the bits of the column and the row, so the places in it have one range of scores.
+ * A cell of the geohash grid. A geohash interleaves the bits of the column and the row, so the
+ * points in a cell have a contiguous range of sorted-set scores.
  *
- * @param column from the west
- * @param row from the south
+ * @param column the column, counted from the west
+ * @param row the row, counted from the south
+ * @param halvings the number of bits per axis
  */
 record GeoCell(long column, long row, int halvings) {
-  /** Its 52 bits fit a score exactly. */
+  /** The highest precision. The resulting 52-bit geohash is exactly representable as a score. */
   static final int FINEST = 26;
 
   private static final long ROW_BITS = 0x5555555555555555L;
@@ -34,7 +35,10 @@ record GeoCell(long column, long row, int halvings) {
     return new GeoCell(Long.compress(hash, ~ROW_BITS), Long.compress(hash, ROW_BITS), FINEST);
   }
 
-  /** The public form of a geohash, whose map reaches the poles. Redis ends it with a zero. */
+  /**
+   * Returns the standard base-32 geohash, whose latitude range extends to the poles. As in Redis,
+   * the last character is always '0'.
+   */
   static String text(GeoPoint point) {
     long hash = around(point, FINEST, 90).hash();
     StringBuilder text = new StringBuilder();
@@ -52,12 +56,15 @@ record GeoCell(long column, long row, int halvings) {
     return hash() << (2 * (FINEST - halvings));
   }
 
-  /** The first score beyond it. */
+  /** Returns the exclusive upper bound of the scores in this cell. */
   long endScore() {
     return (hash() + 1) << (2 * (FINEST - halvings));
   }
 
-  /** So many cells to the east and to the north. The map's edges wrap around. */
+  /**
+   * Returns the cell at the given offset to the east and the north, wrapping around at the edges of
+   * the map.
+   */
   GeoCell moved(int east, int north) {
     long mask = (1L << halvings) - 1;
     return new GeoCell(

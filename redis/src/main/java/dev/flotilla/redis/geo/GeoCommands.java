@@ -24,7 +24,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** The family of places, and those of its commands that deal with single members. */
+/**
+ * Registers the Redis GEO commands, and implements GEOADD, GEOPOS, GEOHASH and GEODIST. The area
+ * queries are in {@link GeoSearch}.
+ */
 public final class GeoCommands {
   private static final String UNIT = " (M | KM | FT | MI)";
   private static final String ORDER = " [ASC | DESC] [COUNT count [ANY]]";
@@ -127,7 +130,9 @@ public final class GeoCommands {
         firstOption, List.of("STORE", "STOREDIST"), option -> option.equals("COUNT") ? 1 : 0);
   }
 
-  /** It is a ZADD with a score in place of each pair of coordinates. */
+  /**
+   * Implements GEOADD as a ZADD in which each pair of coordinates is replaced by its geohash score.
+   */
   private static Reply add(CommandContext context, List<ByteString> arguments) {
     Options options = new Options(arguments, 2);
     boolean onlyNew = false;

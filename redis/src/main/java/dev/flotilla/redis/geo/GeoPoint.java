@@ -8,17 +8,17 @@ import dev.flotilla.redis.view.CommandError;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** A place, in degrees. Like Redis, it takes the earth for a sphere. */
+/** A geographic location in degrees. As in Redis, distances assume a spherical Earth. */
 record GeoPoint(double longitude, double latitude) {
   static final double EARTH_RADIUS_METERS = 6372797.560856;
   static final double MAX_LONGITUDE = 180;
 
-  /** Where the square map of the Web Mercator projection ends. */
+  /** The latitude limit of the Web Mercator projection. */
   static final double MAX_LATITUDE = 85.05112878;
 
   private static final int REPLY_DECIMALS = 17;
 
-  /** Reads a longitude and a latitude. */
+  /** Parses a longitude and a latitude from the next two arguments. */
   static GeoPoint read(Options options) {
     double longitude = Arguments.real(options.next());
     double latitude = Arguments.real(options.next());
@@ -47,7 +47,7 @@ record GeoPoint(double longitude, double latitude) {
     return GeoCell.around(this, GeoCell.FINEST).firstScore();
   }
 
-  /** Along a great circle, by the haversine formula. */
+  /** Returns the great-circle distance in meters, computed with the haversine formula. */
   double metersTo(GeoPoint other) {
     double across = Math.sin((Math.toRadians(other.longitude) - Math.toRadians(longitude)) / 2);
     if (across == 0) {
@@ -57,7 +57,7 @@ record GeoPoint(double longitude, double latitude) {
     double to = Math.toRadians(other.latitude);
     double along = Math.sin((to - from) / 2);
     double haversine = along * along + Math.cos(from) * Math.cos(to) * across * across;
-    // Rounding may pass 1 for two opposite places.
+    // Rounding can push the value above 1 for antipodal points.
     return 2 * EARTH_RADIUS_METERS * Math.asin(Math.min(1, Math.sqrt(haversine)));
   }
 

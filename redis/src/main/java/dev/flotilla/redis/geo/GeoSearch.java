@@ -17,9 +17,12 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One call of GEOSEARCH, GEORADIUS or a relative. */
+/** Parses and executes one call of GEOSEARCH, GEOSEARCHSTORE or a GEORADIUS variant. */
 final class GeoSearch {
-  /** Where a command has its center and its area. */
+  /**
+   * The way a command specifies its center and area: positionally with coordinates (GEORADIUS),
+   * positionally with a member (GEORADIUSBYMEMBER), or with options (GEOSEARCH).
+   */
   enum Form {
     AROUND_PLACE,
     AROUND_MEMBER,
@@ -41,7 +44,10 @@ final class GeoSearch {
     DESC
   }
 
-  /** The work for the digits of a place's coordinates, as so many bytes. */
+  /**
+   * The CPU cost of formatting one pair of coordinates. A command's work is measured as an
+   * equivalent number of bytes processed.
+   */
   private static final int COORDINATES_COST = 256;
 
   private final CommandContext context;
@@ -58,7 +64,7 @@ final class GeoSearch {
   private GeoUnit unit = GeoUnit.M;
   private @Nullable Order order;
 
-  /** 0 = all. */
+  /** The maximum number of results, or 0 for no limit. */
   private long count;
 
   private boolean any;
@@ -88,7 +94,7 @@ final class GeoSearch {
 
   private void read() {
     if (form == Form.AROUND_MEMBER && !set.exists()) {
-      var _ = options.next(3); // Redis does not look at them.
+      var _ = options.next(3); // Redis ignores the member, radius and unit if the key is absent.
     } else if (form != Form.IN_OPTIONS) {
       readCenter(form == Form.AROUND_PLACE ? Origin.FROMLONLAT : Origin.FROMMEMBER);
       readShape(Shape.BYRADIUS);
@@ -110,7 +116,10 @@ final class GeoSearch {
     }
   }
 
-  /** An option of GEOSEARCH may be repeated, but it excludes its alternative. */
+  /**
+   * Validates and returns an option of GEOSEARCH that may be repeated, but not combined with its
+   * alternative.
+   */
   private <E extends Enum<E>> E chosen(@Nullable E earlier, E choice) {
     if (form != Form.IN_OPTIONS || (earlier != null && !earlier.equals(choice))) {
       throw Errors.syntax();

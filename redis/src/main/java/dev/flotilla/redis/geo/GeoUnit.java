@@ -6,7 +6,7 @@ import dev.flotilla.redis.view.CommandError;
 import java.math.BigDecimal;
 import java.util.List;
 
-/** The units of distances. */
+/** The distance units of the Redis GEO commands. */
 enum GeoUnit {
   M(1),
   KM(1000),
@@ -27,7 +27,7 @@ enum GeoUnit {
     return unit;
   }
 
-  /** A distance in this unit, with four decimals. */
+  /** Returns a reply with the distance converted to this unit and rounded to four decimals. */
   Reply reply(double distanceMeters) {
     long tenThousandths = (long) Math.rint(distanceMeters / meters * 10_000);
     return Reply.bulk(BigDecimal.valueOf(tenThousandths, 4).toPlainString());

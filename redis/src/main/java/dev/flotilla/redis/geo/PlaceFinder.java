@@ -9,12 +9,19 @@ import dev.flotilla.redis.view.NotReadYet;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the members of one sorted set that lie in an area. */
+/**
+ * Finds the members of a sorted set that are located in an area, by scanning the score ranges of
+ * the geohash cells that cover the area. The methods throw {@link NotReadYet} if pages of the set
+ * must first be loaded, after which the command runs again.
+ */
 final class PlaceFinder {
-  /** So many members are read at once rather than in steps. */
+  /** The number of members that is small enough to read in one step instead of incrementally. */
   private static final int FEW = 1024;
 
-  /** The work for one member's distance, as so many bytes. */
+  /**
+   * The CPU cost of computing one distance. A command's work is measured as an equivalent number of
+   * bytes processed.
+   */
   private static final int PLACE_COST = 32;
 
   /** A member, and its distance from the center in meters. */
@@ -36,7 +43,10 @@ final class PlaceFinder {
     return within(area);
   }
 
-  /** The first so many that it meets. It reads further ahead the longer that takes. */
+  /**
+   * Returns the first {@code count} matches that the scan finds. The read-ahead grows as the scan
+   * proceeds.
+   */
   List<Place> any(long count) {
     List<Place> found = new ArrayList<>();
     long step = Math.min(count, FEW);
@@ -52,15 +62,16 @@ final class PlaceFinder {
   }
 
   /**
-   * At least the nearest so many, in no order. In a crowded area it looks into growing circles, so
-   * that the ten nearest of a million places do not cost a million.
+   * Returns an unordered list that includes the {@code count} nearest matches. A dense area is
+   * searched in circles of growing radius, so that finding the ten nearest of a million members
+   * does not examine them all.
    */
   List<Place> nearest(long count) {
     long enough = FEW + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
     if (size(ranks(area)) <= enough) {
       return all();
     }
-    // Cells cover a circle reliably only while it is small, and far from the poles.
+    // The cells reliably cover a circle only if the circle is small and far from the poles.
     double widest = area.center().metersToLatitude(Math.copySign(90, area.center().latitude())) / 4;
     double limit = Math.min(area.reach(), widest);
     double radius = limit / 2;
@@ -78,7 +89,7 @@ final class PlaceFinder {
     return all();
   }
 
-  /** The area's places in the cells of another. */
+  /** Returns the members of the search area that are in the cells covering {@code part}. */
   private List<Place> within(GeoArea part) {
     List<IndexRange> ranges = ranks(part);
     context.limits().requireElements(size(ranges), 0);

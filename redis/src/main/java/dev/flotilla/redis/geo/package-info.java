@@ -1,4 +1,7 @@
-/** Places on the earth. They are members of a sorted set, whose scores are their geohashes. */
+/**
+ * Geospatial indexing with geohashes: the Redis GEO commands. As in Redis, each location is a
+ * member of a sorted set, and its score is its geohash.
+ */
 @NullMarked
 package dev.flotilla.redis.geo;
 

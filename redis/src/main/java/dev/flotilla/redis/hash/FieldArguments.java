@@ -16,21 +16,24 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The arguments of a command with a FIELDS block. Each command has its own errors, as in Redis. */
+/**
+ * Parses the arguments of the hash commands that take a FIELDS block, such as HEXPIRE, HGETEX and
+ * HSETEX. As in Redis, the error messages differ between these commands.
+ */
 final class FieldArguments {
-  /** The names of the fields. In HSETEX, a value follows each. */
+  /** The field names. In HSETEX, each name is followed by its value. */
   List<ByteString> fields = List.of();
 
-  /** The new deadline in milliseconds since 1970, which may have passed. */
+  /** The new expiry time in Unix milliseconds, which may be in the past. */
   OptionalLong deadline = OptionalLong.empty();
 
-  /** Whether HGETEX has PERSIST, or HSETEX has KEEPTTL. */
+  /** Whether the PERSIST option of HGETEX or the KEEPTTL option of HSETEX was given. */
   boolean hasTtlKeyword;
 
-  /** The conditions on each field's deadline, or in HSETEX on the key's existence. */
+  /** The conditions on each field's expiry time or, for HSETEX, on the existence of the key. */
   final Set<ExpiryCondition> conditions = EnumSet.noneOf(ExpiryCondition.class);
 
-  /** True for FXX, and false for FNX. */
+  /** True if FXX was given, false if FNX was given, and null if neither was. */
   @Nullable Boolean fieldsMustExist;
 
   private final String command;
@@ -43,7 +46,7 @@ final class FieldArguments {
     this.nowMillis = nowMillis;
   }
 
-  /** Returns the fields of a command that has no options. */
+  /** Parses and returns the fields of a command that takes no options. */
   static List<ByteString> onlyFields(List<ByteString> arguments) {
     Options words = new Options(arguments, 2);
     require(

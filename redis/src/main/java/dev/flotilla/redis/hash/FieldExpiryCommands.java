@@ -20,11 +20,19 @@ import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands for hash fields that expire, from Redis 7.4 and 8.0. */
+/**
+ * Registers the hash field expiration commands of Redis 7.4 and 8.0, and implements the read-only
+ * ones. The writes are in {@link FieldWrites}. A field's deadline is its absolute expiry time.
+ */
 public final class FieldExpiryCommands {
   private static final String FIELDS = " FIELDS numfields field [field ...]";
   private static final String TIMES =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
+
+  /**
+   * Requires the feature level (the cluster-wide format version) at which fields can have
+   * deadlines.
+   */
   private static final CommandTrait STORES_DEADLINES = new CommandTrait.Level(Levels.V0_6);
 
   private FieldExpiryCommands() {}

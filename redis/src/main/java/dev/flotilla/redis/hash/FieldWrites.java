@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One run of a command that changes the deadlines of fields, or reads and deletes fields. */
+/**
+ * Executes one call of a hash command that changes the deadlines (expiry times) of fields, or reads
+ * and deletes fields: the HEXPIRE variants, HPERSIST, HGETEX, HSETEX and HGETDEL.
+ */
 final class FieldWrites {
   static final Reply NO_FIELD = Reply.integer(-2);
   static final Reply NO_DEADLINE = Reply.integer(-1);
@@ -76,7 +79,10 @@ final class FieldWrites {
         });
   }
 
-  /** Unlike the other commands, HSETEX reports a wrong argument before a wrong type. */
+  /**
+   * Implements HSETEX. The arguments are validated first because, unlike the other commands, HSETEX
+   * reports an invalid argument before a wrong key type.
+   */
   static Reply hsetex(CommandContext context, List<ByteString> arguments) {
     new FieldArguments(arguments, () -> 0).parseHsetex();
     return new FieldWrites(context, arguments).setFields();
@@ -103,7 +109,7 @@ final class FieldWrites {
       }
     }
     if (!hash.exists() && hash.isEmpty()) {
-      // With a past deadline, Redis creates the key and deletes it again.
+      // If the deadline is in the past, Redis creates the key and then deletes it.
       context.report(key, KeyEvent.NEW);
       events.add(KeyEvent.DEL);
     }

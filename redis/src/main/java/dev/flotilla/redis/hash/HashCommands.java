@@ -31,7 +31,9 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The family of hashes. */
+/**
+ * Registers and implements the Redis hash commands, except for those that manage field expiration.
+ */
 public final class HashCommands {
   private HashCommands() {}
 
@@ -159,7 +161,7 @@ public final class HashCommands {
     return LiveHashes.open(context, arguments.get(1));
   }
 
-  /** Opens the hash for a read whose further arguments are all fields. */
+  /** Opens the hash for a read command whose arguments after the key are all field names. */
   private static TreeHash openToRead(CommandContext context, List<ByteString> arguments) {
     return LiveHashes.openToRead(context, arguments.get(1), arguments.subList(2, arguments.size()));
   }
@@ -262,7 +264,10 @@ public final class HashCommands {
     return values(context, arguments.subList(2, arguments.size()), hash::get);
   }
 
-  /** Replies with a value for each field, within the job's limits. */
+  /**
+   * Returns an array reply with the value of each field, and enforces the command's limits on reply
+   * size.
+   */
   static Reply values(
       CommandContext context,
       List<ByteString> fields,

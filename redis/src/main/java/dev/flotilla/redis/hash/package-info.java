@@ -1,4 +1,4 @@
-/** The commands of hashes. */
+/** The Redis hash commands, including those for per-field expiration. */
 @NullMarked
 package dev.flotilla.redis.hash;
 

@@ -5,25 +5,29 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The 16,384 registers that estimate how many different elements were added. An element's hash
- * chooses a register, which remembers the longest run of zeros that such a hash has had.
+ * A Redis-compatible HyperLogLog sketch with 16,384 registers, which estimates the number of
+ * distinct elements added. An element's hash selects a register, and the register records the
+ * longest run of zeros seen in the remaining hash bits.
  */
 final class HyperLogLog {
   private static final int INDEX_BITS = 14;
   static final int REGISTERS = 1 << INDEX_BITS;
   private static final int RUN_BITS = Long.SIZE - INDEX_BITS;
 
-  /** Redis's seed, without which an imported counter would count its elements again. */
+  /**
+   * The hash seed that Redis uses. With any other seed, an imported sketch would count known
+   * elements again.
+   */
   private static final long SEED = 0xadc83b19L;
 
   private static final long MULTIPLIER = 0xc6a4a7935bd1e995L;
 
-  /** 1 / (2 ln 2). */
+  /** The bias correction constant, 1 / (2 ln 2). */
   private static final double ALPHA = 0.7213475204444817;
 
   final byte[] registers = new byte[REGISTERS];
 
-  /** Tells whether a register has changed. */
+  /** Adds an element, and returns whether a register changed. */
   boolean add(ByteString element) {
     long hash = hash(element);
     int index = (int) (hash & (REGISTERS - 1));
@@ -41,7 +45,10 @@ final class HyperLogLog {
     }
   }
 
-  /** By Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches", 2017. */
+  /**
+   * Estimates the cardinality as described by Otmar Ertl in "New cardinality estimation algorithms
+   * for HyperLogLog sketches" (2017).
+   */
   long estimate() {
     int[] counts = new int[Long.SIZE];
     for (byte register : registers) {
@@ -55,7 +62,10 @@ final class HyperLogLog {
     return Math.round(ALPHA * size * size / (sum + size * sigma(counts[0] / size)));
   }
 
-  /** Corrects for the share of registers that are empty. */
+  /**
+   * Returns Ertl's correction term for empty registers, given the fraction of registers that are
+   * empty.
+   */
   private static double sigma(double share) {
     if (share == 1) {
       return Double.POSITIVE_INFINITY;
@@ -69,7 +79,10 @@ final class HyperLogLog {
     return sum;
   }
 
-  /** Corrects for the registers that are full, given the share of the others. */
+  /**
+   * Returns Ertl's correction term for saturated registers, given the fraction of registers that
+   * are not saturated.
+   */
   private static double tau(double share) {
     if (share == 0) {
       return 0;
@@ -83,7 +96,7 @@ final class HyperLogLog {
     return sum / 3;
   }
 
-  /** Austin Appleby's MurmurHash64A. */
+  /** Computes Austin Appleby's MurmurHash64A. */
   private static long hash(ByteString element) {
     ByteBuffer bytes = element.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
     long hash = SEED ^ (element.size() * MULTIPLIER);

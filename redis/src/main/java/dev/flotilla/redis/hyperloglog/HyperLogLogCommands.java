@@ -29,9 +29,15 @@ import java.util.StringJoiner;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of HyperLogLogs. Unlike Redis's, PFCOUNT notes no count, so it stays a read. */
+/**
+ * Registers and implements the Redis HyperLogLog commands. Unlike in Redis, PFCOUNT does not cache
+ * the cardinality in the value, so it remains a pure read.
+ */
 public final class HyperLogLogCommands {
-  /** The work for the registers of even the shortest string, as so many bytes. */
+  /**
+   * The CPU cost of processing all registers, however short the stored string is. A command's work
+   * is measured as an equivalent number of bytes processed.
+   */
   private static final int REGISTERS_COST = 4096;
 
   private HyperLogLogCommands() {}
@@ -122,7 +128,10 @@ public final class HyperLogLogCommands {
     return Reply.OK;
   }
 
-  /** Adds all keys that a command names, and tells whether each of them is sparse. */
+  /**
+   * Merges all keys of the command into {@code union}, and returns whether they all use the sparse
+   * encoding.
+   */
   private static boolean addKeys(
       CommandContext context, List<ByteString> arguments, HyperLogLog union) {
     boolean allSparse = true;

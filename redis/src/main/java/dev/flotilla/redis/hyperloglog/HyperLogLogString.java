@@ -7,14 +7,15 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A HyperLogLog as Redis stores it.
+ * A HyperLogLog sketch in Redis's string encoding: a header, followed by the registers in dense or
+ * sparse (run-length encoded) form. The sizes of the header fields are in bytes.
  *
  * <pre>
- * header   "HYLL" isSparse(1) unused(3) count(8, little-endian; its highest bit: outdated)
- * dense    six bits for each register, from the lowest bit of each byte on
+ * header   "HYLL" isSparse(1) unused(3) cachedCount(8, little-endian; top bit set if stale)
+ * dense    six bits per register, starting at the lowest bit of each byte
  * sparse   00llllll            l + 1 empty registers
- *          01llllll llllllll   the same
- *          1vvvvvll            l + 1 registers of v + 1
+ *          01llllll llllllll   l + 1 empty registers
+ *          1vvvvvll            l + 1 registers with the value v + 1
  * </pre>
  */
 record HyperLogLogString(ByteString bytes) {
@@ -34,14 +35,16 @@ record HyperLogLogString(ByteString bytes) {
   static final HyperLogLogString EMPTY =
       new HyperLogLogString(ByteString.fromHex("48594c4c01000000" + "0000000000000000" + "7fff"));
 
-  /** Gets each run of a sparse string. */
+  /** Receives each run of equal registers in the sparse encoding. */
   @FunctionalInterface
   interface RunVisitor {
     void visit(int start, int length, int value);
   }
 
   /**
-   * @throws CommandError unless the header fits
+   * Validates the header.
+   *
+   * @throws CommandError if the bytes are not a HyperLogLog string
    */
   HyperLogLogString {
     int encoding = bytes.size() < HEADER_BYTES ? -1 : bytes.byteAt(ENCODING_AT);
@@ -55,7 +58,10 @@ record HyperLogLogString(ByteString bytes) {
     return bytes.byteAt(ENCODING_AT) == 1;
   }
 
-  /** The count that a Redis has noted in the header, or else that of the registers. */
+  /**
+   * Returns the cardinality that Redis cached in the header, or estimates it from the registers if
+   * the cached value is stale.
+   */
   long count() {
     ByteBuffer header = ByteBuffer.wrap(bytes.substring(0, HEADER_BYTES).toByteArray());
     long noted = header.order(ByteOrder.LITTLE_ENDIAN).getLong(COUNT_AT);
@@ -81,7 +87,9 @@ record HyperLogLogString(ByteString bytes) {
   }
 
   /**
-   * @throws CommandError unless the runs cover all registers exactly
+   * Passes each run of the sparse encoding to the visitor.
+   *
+   * @throws CommandError if the runs do not cover exactly all registers
    */
   void visitRuns(RunVisitor visitor) {
     ByteBuffer runs = bytes.substring(HEADER_BYTES).asReadOnlyByteBuffer();
@@ -110,7 +118,10 @@ record HyperLogLogString(ByteString bytes) {
     return new CommandError("INVALIDOBJ Corrupted HLL object detected");
   }
 
-  /** This header with other registers. They are sparse if they may be, and fit that form. */
+  /**
+   * Encodes the given sketch with this string's header, and marks the cached count as stale. The
+   * sparse encoding is used if it is allowed and the registers fit.
+   */
   ByteString with(HyperLogLog counter, boolean mayBeSparse) {
     ByteBuffer out = ByteBuffer.allocate(DENSE_BYTES);
     bytes.substring(0, HEADER_BYTES).copyTo(out);

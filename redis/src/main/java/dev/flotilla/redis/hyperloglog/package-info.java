@@ -1,4 +1,7 @@
-/** HyperLogLogs, which are strings with the same bytes as in Redis. */
+/**
+ * HyperLogLog cardinality estimation (PFADD, PFCOUNT and PFMERGE). Sketches are stored as strings
+ * that are byte-compatible with Redis.
+ */
 @NullMarked
 package dev.flotilla.redis.hyperloglog;
 

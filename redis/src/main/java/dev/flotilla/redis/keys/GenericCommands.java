@@ -26,7 +26,10 @@ import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.NotReadYet;
 import java.util.List;
 
-/** The commands that find, delete, rename and copy keys. */
+/**
+ * Registers and implements the Redis commands that inspect, delete, rename and copy keys of any
+ * type.
+ */
 public final class GenericCommands {
   private static final Reply NONE = Reply.status("none");
   private static final String SAME_KEY = "ERR source and destination objects are the same";
@@ -143,7 +146,10 @@ public final class GenericCommands {
     return item == null ? NONE : Reply.status(item.type().known().redisName());
   }
 
-  /** A root knows the bytes below it, so nothing has to be sampled. */
+  /**
+   * Implements MEMORY USAGE. SAMPLES is ignored, because the root of a collection's B+tree records
+   * the total size.
+   */
   private static Reply usage(CommandContext context, List<ByteString> arguments) {
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
@@ -213,7 +219,10 @@ public final class GenericCommands {
         copyKey(context, key, context.inDatabase(database), key, false) && context.delete(key));
   }
 
-  /** Copies a key with its expiry, unless it is absent or would replace one without leave. */
+  /**
+   * Copies a key with its expiry. Returns false if the source is absent, or if the destination
+   * exists and {@code replace} is false.
+   */
   private static boolean copyKey(
       CommandContext source, ByteString from, KeyView target, ByteString to, boolean replace) {
     Item item = source.get(from);

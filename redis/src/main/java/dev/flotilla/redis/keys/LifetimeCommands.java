@@ -24,7 +24,10 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** The commands that set, read and remove a key's expiry. */
+/**
+ * Registers and implements the Redis commands that set, read and remove a key's expiry, such as
+ * EXPIRE, TTL and PERSIST.
+ */
 public final class LifetimeCommands {
   private static final String CONDITIONS = " [NX | XX | GT | LT]";
   private static final Reply ABSENT = Reply.integer(-2);
@@ -133,7 +136,7 @@ public final class LifetimeCommands {
           return Reply.ZERO;
         }
       }
-      // To the view, 0 means never.
+      // The context interprets 0 as no expiry, so pass another time in the past instead.
       context.expire(arguments.get(1), at == 0 ? -1 : at);
       return Reply.ONE;
     };

@@ -22,16 +22,21 @@ import dev.flotilla.redis.view.DatabaseKeys;
 import java.util.List;
 
 /**
- * The commands that list keys. Another client's new key may be missing from a list, even in a MULTI
- * or a script.
+ * Registers and implements the Redis commands that list, count or flush the keys of a database. A
+ * listing is not a snapshot: it may miss a key that another client creates concurrently, even
+ * inside a MULTI or a script.
  */
 public final class ListingCommands {
-  /** Each call of SCAN costs a write, so it takes more keys than Redis's ten. */
+  /**
+   * The minimum COUNT of SCAN. Each call costs a write to store its cursor, so the minimum is
+   * higher than Redis's default of ten.
+   */
   private static final int MIN_SCANNED = 100;
 
   /**
-   * A script runs again from its start for its first pages, so small pages cost it much. Scripts
-   * pass pages to {@code unpack}, which Redis limits to about 8,000 values.
+   * The minimum COUNT of SCAN in a script. A script is restarted after each of its first pages is
+   * fetched, which makes small pages expensive. Pages cannot be much larger, because scripts pass
+   * them to {@code unpack}, which Redis limits to about 8,000 values.
    */
   private static final int MIN_SCANNED_IN_SCRIPT = 1000;
 
@@ -135,7 +140,10 @@ public final class ListingCommands {
     return Reply.integer(context.keyspace(context.database()).count());
   }
 
-  /** In a MULTI or a script. Outside, the session deletes any number of keys in steps. */
+  /**
+   * Implements FLUSHDB and FLUSHALL inside a MULTI or a script. Elsewhere the session handles these
+   * commands, and deletes any number of keys in batches.
+   */
   private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
     context.requireMassDeletion(all ? "flushall" : "flushdb");
     for (int database : Arguments.flushedDatabases(all, arguments, context.database())) {

@@ -22,9 +22,13 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** OBJECT. No key stores when it was read, because that would make each read a write. */
+/**
+ * Implements the Redis OBJECT command. ENCODING reports the encoding that Redis would use for the
+ * value. IDLETIME and FREQ are rejected, because recording accesses would turn every read into a
+ * write.
+ */
 public final class ObjectCommands {
-  // Up to these sizes, Redis 7.2 keeps a value in a compact form by default.
+  // The default thresholds up to which Redis 7.2 uses a compact encoding.
   private static final int MAX_EMBEDDED_BYTES = 44;
   private static final int MAX_ELEMENT_BYTES = 64;
   private static final int MAX_LIST_BYTES = 8 << 10;
@@ -32,7 +36,10 @@ public final class ObjectCommands {
   private static final int MAX_FIELDS = 512;
   private static final int MAX_INTEGERS = 512;
 
-  /** A collection with more bytes has too many elements, or a long one. So it is not read. */
+  /**
+   * A collection above this size must have too many or too long elements for a compact encoding, so
+   * its elements need not be read.
+   */
   private static final int MAX_COMPACT_BYTES = 128 << 10;
 
   private static final String COMPACT = "listpack";

@@ -11,18 +11,25 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks a key with a bounded number of short lists. Groups list keys in order, but cannot count to
- * the nth. So it descends through the tree of the keys' prefixes, where each branch has the same
- * chance, until one list holds all keys below it.
+ * Picks a key for RANDOMKEY with a bounded number of short range scans. Raft groups can list keys
+ * in order, but cannot seek to the nth key. The algorithm therefore takes a random walk down the
+ * implicit trie of key prefixes, choosing each branch with equal probability, until one scan
+ * returns all keys with the current prefix.
  */
 final class RandomKey {
   private static final int LISTED = 256;
   private static final int MAX_LISTS = 128;
 
-  /** A key that is the prefix of many others is picked once in so many times. */
+  /**
+   * A key that is itself the prefix of many other keys is picked with a probability of one in this
+   * number.
+   */
   private static final int ODDS_OF_PREFIX = 64;
 
-  /** See {@link DatabaseKeys#first}. */
+  /**
+   * Lists the first keys with a prefix in byte order, starting at {@code from}. See {@link
+   * DatabaseKeys#first}.
+   */
   @FunctionalInterface
   interface Lister {
     List<ByteString> first(ByteString prefix, ByteString from, int limit);
@@ -37,7 +44,7 @@ final class RandomKey {
     this.random = random;
   }
 
-  /** Null if there is none. */
+  /** Returns a random key, or null if the database is empty. */
   @Nullable ByteString pick() {
     List<ByteString> names = list(ByteString.EMPTY, ByteString.EMPTY, LISTED + 1);
     int settled = 0;
@@ -51,7 +58,7 @@ final class RandomKey {
           branch(shared, shared.equals(first) ? 0 : first.byteAt(shared.size()) & 0xff);
       List<ByteString> below = branch == null ? List.of() : list(branch, branch, LISTED + 1);
       if (below.isEmpty()) {
-        break; // They have just been deleted.
+        break; // The keys were deleted concurrently.
       }
       names = below;
       settled = shared.size() + 1;
@@ -59,11 +66,14 @@ final class RandomKey {
     return names.isEmpty() ? null : names.get(random.nextInt(names.size()));
   }
 
-  /** The longest prefix of the first key that all keys have which share its settled bytes. */
+  /**
+   * Returns the longest common prefix of all keys that begin with the first {@code settled} bytes
+   * of {@code first}. The length is found by binary search, and is at most {@code most}.
+   */
   private ByteString sharedByAll(ByteString first, int settled, int most) {
     ByteString parent = first.substring(0, settled);
     int least = settled;
-    // Usually the very next byte differs, so that is tried first.
+    // The very next byte usually differs, so that length is tried first.
     for (int tried = least + 1; least < most; tried = (least + most + 1) / 2) {
       ByteString beyond = KeyInterval.afterPrefix(first.substring(0, tried));
       List<ByteString> others =
@@ -78,7 +88,8 @@ final class RandomKey {
   }
 
   /**
-   * A prefix with one more byte that some key has. Each miss rules out the bytes up to the next.
+   * Extends the prefix by a random byte such that some key has the longer prefix, or returns null
+   * if none is found. Each miss rules out all bytes up to the next one that is in use.
    */
   private @Nullable ByteString branch(ByteString prefix, int lowest) {
     List<Integer> candidates = new ArrayList<>(IntStream.range(lowest, 256).boxed().toList());

@@ -1,4 +1,4 @@
-/** The commands that work on a key of any type. */
+/** The generic Redis commands, which work on keys of any type, such as DEL, EXPIRE and SCAN. */
 @NullMarked
 package dev.flotilla.redis.keys;
 

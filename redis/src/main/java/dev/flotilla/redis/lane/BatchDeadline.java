@@ -7,20 +7,25 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Times a batch: how long it retries, how long it backs off, and what it has waited for. */
+/**
+ * Tracks the retry deadline and the backoff of a batch of Redis commands, and records what the
+ * batch spends its time waiting for.
+ */
 final class BatchDeadline {
-  /** The least time that a read gets, and each piece of a batch that is split. */
+  /** The minimum timeout of a read, and of each sub-batch of a batch that is split. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How long contention may extend the deadline. Few libraries retry after TRYAGAIN, so a batch
-   * must outlast the locks of a balancer that has died.
+   * The batch age up to which lock contention extends the deadline. Few client libraries retry
+   * after TRYAGAIN, so a batch must outlast the locks left by a crashed balancer.
    */
   private static final long CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /**
-   * Libraries time out after a second or more. A client that closes its side sooner, as nc does,
-   * should not lose its commands to a redirect or a brief lock.
+   * The age at which a batch with a failed attempt counts as persistently failing, which cancels
+   * the commands of disconnected clients. Client libraries time out after a second or more. A
+   * client that half-closes its connection sooner, as netcat does, should not lose its commands
+   * because of a redirect or a brief lock.
    */
   private static final long KEEPS_FAILING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -32,7 +37,7 @@ final class BatchDeadline {
   private boolean excludedRun;
   private int backoffs;
 
-  // The router's threads use these three too.
+  // The router's threads also access the following three fields.
   private volatile long startNanos;
   private volatile long contendedNanos;
   private volatile boolean hasFailed;
@@ -63,7 +68,7 @@ final class BatchDeadline {
     return piece;
   }
 
-  /** The time until the deadline, but at least enough for one more request. */
+  /** Returns the time until the deadline, but at least enough time for one more request. */
   long remainingNanos(long nowNanos) {
     return Math.max(GRACE_NANOS + ClusterTimeouts.forDistance(router), deadlineNanos - nowNanos);
   }
@@ -83,7 +88,10 @@ final class BatchDeadline {
     return hasFailed && ageNanos(nowNanos) >= KEEPS_FAILING_NANOS;
   }
 
-  /** Extends the deadline by the batch's first lengthy run, which was work and not a wait. */
+  /**
+   * Extends the deadline by the duration of a long computation, which was useful work rather than
+   * waiting. Only the first call has an effect.
+   */
   void excludeRun(long nanos) {
     if (!excludedRun) {
       excludedRun = true;
@@ -101,8 +109,8 @@ final class BatchDeadline {
   }
 
   /**
-   * Extends the deadline if contention has used the time up, so that a failover or a move which
-   * follows gets the usual timeout. Returns whether it has.
+   * Extends the deadline if lock contention has used up the time, so that a subsequent failover or
+   * slot migration still gets the usual timeout. Returns whether the deadline was extended.
    */
   boolean extend(long nowNanos) {
     long laterNanos = contendedNanos + ClusterTimeouts.nanos(router);
@@ -113,7 +121,7 @@ final class BatchDeadline {
     return true;
   }
 
-  /** Exponential backoff with jitter. */
+  /** Returns the next delay of an exponential backoff with jitter. */
   long nextBackoffNanos(RetryCause cause, RandomGenerator random) {
     if (cause.maxBackoffNanos == 0) {
       return 0;

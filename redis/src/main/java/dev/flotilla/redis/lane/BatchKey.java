@@ -7,18 +7,26 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** One key of a batch: its stored state, and the current run's changes to it and its parts. */
+/**
+ * The state of one key in an optimistically executed batch of jobs (Redis commands or MULTI
+ * blocks): what was read from the cluster, and what the current run of the batch has written. A key
+ * may have parts, which are numbered sub-records such as the pages of a collection's B+tree. A
+ * large job is one that exceeds the limits of an ordinary transaction, and locks its keys instead.
+ */
 final class BatchKey {
   /**
-   * The key after the run's writes so far.
+   * The uncommitted state of the key after the run's writes so far.
    *
-   * @param item null = deleted
-   * @param ttlMillis not 0 = the item's expiry is unknown, and is this long after the commit
-   * @param valueChanged false if only the expiry has
-   * @param partsDropped whether the stored parts are gone
-   * @param edits by the parts' numbers. Later versions share the map until the parts are dropped.
-   * @param copyOf the key whose stored parts lie under the edits; only a large job has one
-   * @param job the number of the job that has written this version
+   * @param item the new item, or null if the key is deleted
+   * @param ttlMillis if not 0, the key expires this long after the commit, and the item's absolute
+   *     expiry time is unknown
+   * @param valueChanged false if only the expiry has changed
+   * @param partsDropped whether the stored parts are discarded
+   * @param edits the edits by part number; later versions share this map until the parts are
+   *     dropped
+   * @param copyOf the key whose stored parts the edits apply to if a large job has copied that key,
+   *     or null
+   * @param job the number of the job that wrote this version
    */
   record Version(
       @Nullable Item item,
@@ -30,49 +38,57 @@ final class BatchKey {
       int job) {}
 
   /**
-   * @param before the part as it is stored; empty if it is new or unknown
-   * @param after empty = deleted
+   * An uncommitted change to one part.
+   *
+   * @param before the stored content, or empty if the part is new or its content is unknown
+   * @param after the new content, or empty if the part is deleted
    */
   record Edit(ByteString before, ByteString after, int job) {}
 
   final ByteString name;
 
-  /** The number of the request that read the key, from 1; 0 = not read yet. */
+  /** The 1-based number of the request that read the key, or 0 if the key has not been read. */
   int request;
 
   /** The stored item, or null if absent. Its value is empty if the read omitted it. */
   @Nullable Item stored;
 
-  /** The size of a value that the read has left out; 0 = none. */
+  /** The size of the value if the read omitted it, and otherwise 0. */
   int leftOutBytes;
 
   /** The size above which a read may omit a string value. */
   int wantedStringBytes = ReadSet.SHORT_STRING_BYTES;
 
+  /** The revision of the last change to the key's value or expiry, or 0 if the key is absent. */
   long changeRevision;
 
-  /** The time of the key's group at the first read that has told it; 0 = unknown. */
+  /** The clock of the key's Raft group, as first reported by a read, or 0 if unknown. */
   long clockMillis;
 
-  /** An estimate of the group's time for a speculative read. It errs on the late side. */
+  /**
+   * An estimate of the group's clock for a speculative read. The estimate errs on the late side.
+   */
   long estimatedMillis;
 
-  /** Whether a large job has asked for the lock of the key. */
+  /** Whether a large job has requested the lock on the key. */
   boolean isLocked;
 
-  /** The change revision after the commit; 0 = unknown. */
+  /** The change revision after the commit, or 0 if unknown. */
   long committedRevision;
 
-  /** Whether the record is a speculative read, which the commit must validate if it is used. */
+  /**
+   * Whether the record came from a speculative (possibly stale) read, which the commit must
+   * validate if the record is used.
+   */
   boolean speculative;
 
-  /** False only if the stored key certainly has no parts (the pages of a collection). */
+  /** False only if the stored key certainly has no parts. */
   boolean mayHaveParts = true;
 
-  /** The parts that were read; empty = absent. */
+  /** The parts that were read, by number. Empty content means that the part does not exist. */
   Map<Long, ByteString> parts = Map.of();
 
-  /** The parts to read next; null = no read of the key is pending. */
+  /** The numbers of the parts to read next, or null if no read of the key is pending. */
   @Nullable Set<Long> wantedParts;
 
   // The remaining fields belong to the current run.
@@ -85,13 +101,13 @@ final class BatchKey {
   /** Whether a client's command has read the key's stored state. */
   boolean seen;
 
-  /** Whether a client that tracks keys has read a version that this run wrote. */
+  /** Whether a client with CLIENT TRACKING enabled has read a version that this run wrote. */
   boolean trackedAfterWrite;
 
-  /** Whether a job has written the key without recording its events. */
+  /** Whether a job has written the key without recording the keyspace events of that write. */
   boolean hasUntracedWrite;
 
-  /** How many jobs have used the key. */
+  /** The number of jobs that have accessed the key. */
   int uses;
 
   int lastJob;
@@ -104,17 +120,22 @@ final class BatchKey {
     return request > 0;
   }
 
-  /** The first time stays, so that no field expires in the middle of a MULTI or script. */
+  /**
+   * Records the group's clock. Only the first value is kept, so that no hash field expires in the
+   * middle of a MULTI or script.
+   */
   void noteClock(long groupMillis) {
     clockMillis = clockMillis == 0 ? groupMillis : clockMillis;
   }
 
-  /** {@link #clockMillis} if known, or else its estimate; 0 = neither. */
+  /**
+   * Returns {@link #clockMillis} if it is known, otherwise the estimate, or 0 if there is neither.
+   */
   long roughMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
 
-  /** Takes a record of the cache in place of a read. */
+  /** Loads the stored state from a cached record instead of from a read. */
   void take(CachedRecord record, int number) {
     request = number;
     changeRevision = record.changeRevision();
@@ -125,7 +146,7 @@ final class BatchKey {
             : null;
   }
 
-  /** Whether the key may have parts after the run's writes. */
+  /** Returns whether the key may have parts after the run's writes. */
   boolean mayKeepParts() {
     return version == null
         ? mayHaveParts
@@ -133,7 +154,10 @@ final class BatchKey {
             || (version.edits != null && !version.edits.isEmpty());
   }
 
-  /** The key whose stored parts this one has, apart from its edits; null = none. */
+  /**
+   * Returns the key whose stored parts underlie this key's edits: this key, the source of a copy,
+   * or null if there is none.
+   */
   @Nullable BatchKey partsOwner() {
     return version == null || !version.partsDropped ? this : version.copyOf;
   }
@@ -143,13 +167,15 @@ final class BatchKey {
       return stored;
     }
     Item item = version.item;
-    // The value may have arrived after the new expiry was set.
+    // The value may have been loaded after the new expiry was set.
     return item == null || stored == null || version.valueChanged
         ? item
         : new Item(item.type(), stored.value(), item.expiresAtMillis());
   }
 
-  /** Whether the run has not replaced the stored value, and that value has not been read. */
+  /**
+   * Returns whether the current value is unknown, because it has been neither read nor overwritten.
+   */
   boolean lacksValue() {
     return (version == null || !version.valueChanged) && (!isRead() || leftOutBytes > 0);
   }

@@ -24,16 +24,29 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes one batch to its replies: it reads, runs and commits, and retries until the deadline. */
+/**
+ * Executes one batch of jobs (Redis commands or MULTI blocks) from a lane (a queue of jobs that
+ * share keys or connections) with optimistic concurrency control. Each attempt reads the keys, runs
+ * the jobs and commits, and failed attempts are retried until the deadline. A run that needs an
+ * unread record is discarded, and repeated after another round of reads. A job that exceeds the
+ * limits of one transaction is handed off as a large job, which uses two-phase locking.
+ */
 final class BatchProcessor {
-  /** After so many rounds of reading, the jobs that are complete stop waiting for the others. */
+  /**
+   * The number of read rounds after which the jobs that are complete stop waiting for the rest of
+   * the batch.
+   */
   private static final int MAX_SHARED_ROUNDS = 8;
 
-  /** After so many rounds, a MULTI or script waits for each record instead of running again. */
+  /**
+   * The number of read rounds after which a MULTI or script blocks on each missing record instead
+   * of restarting.
+   */
   private static final int MAX_REPEATED_ROUNDS = 64;
 
   /**
-   * A job that reads more would lose most races with the writers of its keys, so it takes locks.
+   * The read set size above which a repeatedly conflicting job switches to locking, because it
+   * would lose most races against the writers of its keys.
    */
   private static final long MAX_CONTENDED_BYTES = 2 << 20;
 
@@ -45,31 +58,43 @@ final class BatchProcessor {
   private final LaneBatch batch;
   private final Consumer<LaneBatch> startPiece;
 
-  /** Whether writes have been sent, and may take effect. */
+  /** Whether writes have been sent and may take effect. */
   private boolean committing;
 
-  /** The key of the last conflict. */
+  /** The key that caused the most recent conflict, or null. */
   private @Nullable ByteString contended;
 
-  /** What the latest attempt has read, if the next will probably need the same. */
+  /**
+   * The read set of the latest attempt, or null if the next attempt will probably need different
+   * keys.
+   */
   private @Nullable ReadSet lastReads;
 
-  /** Whether the latest attempt has only read, and found its keys changed. */
+  /**
+   * Whether the latest attempt was read-only and failed validation, so that the next one should
+   * read a snapshot.
+   */
   private boolean needsSnapshot;
 
-  /** The quotas that the last run was judged by. They count as full for all further attempts. */
+  /**
+   * The full storage quotas that the last run was checked against, by key prefix. All further
+   * attempts also treat them as full.
+   */
   private Map<ByteString, Fill> fullQuotas = Map.of();
 
   private int runs;
   private int longConflicts;
 
   /**
-   * A discarded run may be too large only because unread keys seem absent, so it gets one retry.
+   * The number of discarded runs that exceeded the transaction limits. Such a run gets one retry,
+   * because it may be too large only because unread keys appear absent.
    */
   private int oversizedRuns;
 
   /**
-   * @param startPiece starts a batch that is split off this one
+   * Creates the processor for a batch.
+   *
+   * @param startPiece starts a sub-batch that is split off this batch
    */
   BatchProcessor(
       LaneContext context,
@@ -93,12 +118,18 @@ final class BatchProcessor {
     guarded(() -> onFailure(failure));
   }
 
-  /** Continues on the engine loop. Any thread may call this. */
+  /**
+   * Schedules a step on the engine loop, the event loop to which this class is confined. Any thread
+   * may call this method.
+   */
   private void later(Runnable step) {
     context.environment.loop().execute(() -> guarded(step));
   }
 
-  /** Even after a bug, the jobs get a reply and the lane goes on. */
+  /**
+   * Runs a step unless the batch has ended. An unexpected exception fails the batch, so that the
+   * jobs still get a reply and the lane proceeds.
+   */
   private void guarded(Runnable step) {
     try {
       if (!batch.hasEnded()) {
@@ -213,7 +244,7 @@ final class BatchProcessor {
     } else if (run.needsHigherTier) {
       batch.jobs().get(run.jobsRun - 1).tier = workspace.tier.next();
       if (workspace.tier.next().isLengthy()) {
-        batch.keepOnly(Math.max(1, run.jobsRun - 1)); // a lengthy job runs alone
+        batch.keepOnly(Math.max(1, run.jobsRun - 1)); // A long-running job runs alone.
       }
       run(reader);
     } else if (workspace.isTooLarge() && reader.reads.isSpeculative()) {
@@ -227,7 +258,7 @@ final class BatchProcessor {
     } else if (workspace.isDiscarded()) {
       nextRound(reader, workspace.completeJobs);
     } else if (workspace.isTooLarge()) {
-      finish(); // the job's reply names the limit
+      finish(); // The job's reply already reports the exceeded limit.
     } else {
       batch.keepOnly(run.jobsRun);
       batch.jobs().forEach(Job::audit);
@@ -264,7 +295,10 @@ final class BatchProcessor {
     }
   }
 
-  /** Hands the batch's only job over. Returns false if the cluster's level is too low for that. */
+  /**
+   * Hands the batch's only job to the queue of large jobs. Returns false if the feature level (the
+   * cluster-wide format version) does not support large transactions.
+   */
   private boolean runAsLargeJob() {
     if (!context.hasLargeTransactions()) {
       return false;
@@ -278,6 +312,10 @@ final class BatchProcessor {
     return true;
   }
 
+  /**
+   * Ends a batch of probes (read-only trial runs of blocking commands), and marks each to be
+   * resubmitted as a regular job.
+   */
   private void endProbes() {
     for (Job probe : batch.jobs()) {
       probe.result = new JobResult(probe.database);
@@ -310,7 +348,10 @@ final class BatchProcessor {
     }
   }
 
-  /** Returns false if the batch has no scripts to leave out. */
+  /**
+   * Retries the batch's only job without storing its scripts for later EVALSHA calls. Returns false
+   * if there are no such writes to omit.
+   */
   private boolean attemptWithoutStoringScripts() {
     Job job = batch.jobs().getFirst();
     if (size() > 1 || !job.runsScript || job.storesNoScripts) {
@@ -376,7 +417,7 @@ final class BatchProcessor {
     retry(RetryCause.CONFLICT, 0, "other commands kept changing its keys");
   }
 
-  /** Handles a request that has failed for another reason than a conflict. */
+  /** Handles a request that failed for a reason other than a conflict. */
   private void onFailure(Failed failed) {
     Reply error = EngineErrors.of(failed);
     batch.deadline.timer.waitsFor(failed.group());
@@ -408,14 +449,18 @@ final class BatchProcessor {
   }
 
   /**
-   * @param group the group that has refused the attempt; 0 = none in particular
+   * Retries the batch after a backoff. Once the deadline has passed and cannot be extended, the
+   * batch is split by connection or fails with TRYAGAIN.
+   *
+   * @param group the Raft group that rejected the attempt, or 0 if no particular group did
    */
   private void retry(RetryCause cause, int group, String reason) {
     long now = context.nanoTime();
     batch.deadline.noteFailure();
     batch.waited(cause.waitsFor, group, now, now);
     if (batch.deadline.isOver(now)) {
-      // With a single key, all connections would fail alike.
+      // Splitting does not help with a single key, because all connections would fail in the same
+      // way.
       boolean hasOneKey = lastReads != null && lastReads.keys().size() == 1;
       if (!hasOneKey && continueIn(batch.splitBy(connection -> connection))) {
         return;
@@ -438,7 +483,10 @@ final class BatchProcessor {
     }
   }
 
-  /** Ends this batch and starts its pieces. Returns false if there are none. */
+  /**
+   * Ends this batch and starts the sub-batches. Does nothing and returns false if the list is
+   * empty.
+   */
   private boolean continueIn(List<LaneBatch> pieces) {
     if (!pieces.isEmpty()) {
       context.events.batchSplit();

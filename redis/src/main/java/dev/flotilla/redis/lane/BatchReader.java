@@ -22,17 +22,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Fills the read set of one attempt of a batch, from the cache or the groups, in rounds. */
+/**
+ * Fills the read set for one optimistic attempt of a batch of jobs (Redis commands or MULTI
+ * blocks), from the balancer's cache or the Raft leaders. Reading proceeds in rounds, because
+ * running the jobs may reveal further records that they need. After a conflict, reads also reserve
+ * their keys against younger batches; {@link Claim} is the wire name of a reservation.
+ */
 final class BatchReader {
   private static final int MAX_ROUNDS = 1000;
 
   /** The timeout for all rounds together. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Extends the timeout per blocking read of a script, whose key and byte limits bound these. */
+  /**
+   * The timeout extension for each blocking read of a script. The script's key and byte limits
+   * bound the number of such reads.
+   */
   private static final long NANOS_PER_WAIT = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** A batch yields to a writer only briefly, because the two may turn out not to conflict. */
+  /**
+   * The age up to which a batch yields to a pending writer. The time is short because the two may
+   * turn out not to conflict.
+   */
   private static final long MAX_YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
   private static final Outcome TOO_MANY_READS =
@@ -46,16 +57,19 @@ final class BatchReader {
           "ERR a command, MULTI or script may read at most "
               + EngineErrors.mebibytes(ReadSet.MAX_BYTES));
 
-  /** How a round of reads ends. */
+  /** The outcome of a round of reads. */
   sealed interface Outcome {}
 
   enum Progress implements Outcome {
     COMPLETE,
-    /** A key that the commit would check has already changed. */
+    /** A key that the commit would validate has already changed. */
     KEY_CHANGED,
     /** Another balancer's batch is about to write the keys. */
     WRITER_AHEAD,
-    /** The cache cannot answer probes, and a snapshot would compete with the keys' writers. */
+    /**
+     * The cache cannot serve a batch of probes (read-only trial runs of blocking commands), and a
+     * snapshot read would compete with the writers of the keys.
+     */
     PROBES_MISSED,
     NO_MEMORY
   }
@@ -66,7 +80,10 @@ final class BatchReader {
 
   final ReadSet reads;
 
-  /** Whether one connection has plain reads of several keys, which must not be out of order. */
+  /**
+   * Whether one connection has standalone read commands on several keys, which must not take effect
+   * out of order.
+   */
   final boolean orderedReads;
 
   private final LaneContext context;
@@ -81,11 +98,13 @@ final class BatchReader {
   private boolean hasAskedLeaders;
 
   /**
-   * @param steps runs the batch's next step on the engine loop
-   * @param snapshot whether the first request reads at one instant, which unlike validation cannot
-   *     starve
-   * @param speculates whether cached records may stand in for reads, which the commit then
-   *     validates
+   * Creates the reader, and requests the keys that the jobs declare.
+   *
+   * @param steps runs the batch's next step on the event loop that owns the batch
+   * @param snapshot whether the first request reads a consistent snapshot, which unlike validation
+   *     cannot starve
+   * @param speculates whether possibly stale cached records may replace reads, to be validated by
+   *     the commit
    */
   BatchReader(
       LaneContext context, LaneBatch batch, Executor steps, boolean snapshot, boolean speculates) {
@@ -102,7 +121,8 @@ final class BatchReader {
   }
 
   private void wantNamedKeys(Job job) {
-    if (job.keys.size() <= TxnLimits.MAX_OPS) { // otherwise the run finds that there are too many
+    // A job with more keys is not prefetched, because running it reports the exceeded limit.
+    if (job.keys.size() <= TxnLimits.MAX_OPS) {
       reads.wantDeclaredKeys(job);
     }
   }
@@ -127,7 +147,7 @@ final class BatchReader {
     return ++rounds;
   }
 
-  /** Blocks a worker thread while the engine loop performs the pending reads. */
+  /** Blocks a worker thread while the batch's event loop performs the pending reads. */
   Outcome readFromWorker() {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     steps.execute(() -> {
@@ -187,7 +207,10 @@ final class BatchReader {
     }
   }
 
-  /** A cache lookup. Validating the cache costs less than a leader read, and awaits no fsync. */
+  /**
+   * A lookup in the read cache. Validating the cache is cheaper than reading from the leader, and
+   * does not wait for an fsync.
+   */
   private final class FromCache extends Lookup {
     private final List<BatchKey> keys;
     private final Consumer<Outcome> next;
@@ -246,14 +269,17 @@ final class BatchReader {
           } else if (answer instanceof KvAnswer.Claimed) {
             next.accept(Progress.WRITER_AHEAD);
           } else if (snapshot && failureOf(answer).code() == FailureCode.TOO_LARGE) {
-            read(next); // in pieces, which the commit then checks
+            read(next); // Read in several requests instead, which the commit then validates.
           } else {
             next.accept(new RequestFailed(failureOf(answer)));
           }
         });
   }
 
-  /** A non-snapshot read. It may yield to a pending writer, which would make the commit fail. */
+  /**
+   * Returns a read request without snapshot consistency. The request may yield to a pending writer,
+   * whose write would make this batch's commit fail.
+   */
   private KvRequest.Txn looseRead(List<Command> ops, @Nullable Claim claim) {
     boolean isFirst = !hasAskedLeaders;
     hasAskedLeaders = true;

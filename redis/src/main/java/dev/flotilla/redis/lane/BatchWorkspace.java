@@ -21,32 +21,45 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The private copy of the data that one run of a batch works on. It records which keys the replies
- * depend on, so that the commit can validate them. One thread uses it at a time.
+ * The private workspace of optimistic concurrency control, for one run of a batch of jobs (Redis
+ * commands or MULTI blocks). The workspace buffers writes, and records which keys the replies
+ * depend on so that the commit can validate them. A run that misses (needs a key or B+tree page
+ * that is not loaded) is discarded, and repeated once the data has been read. Only one thread may
+ * use a workspace at a time.
+ *
+ * <p>A <i>plain read</i> is a single read-only command outside a MULTI or script. A <i>large
+ * job</i> exceeds the limits of an ordinary transaction, and locks its keys instead of validating
+ * them.
  */
 final class BatchWorkspace {
-  /** The records that store a script do not count among its keys. */
+  /**
+   * The number of internal keys that do not count against the key limit, so that storing a script
+   * does not reduce the keys available to it.
+   */
   private static final int FREE_INTERNAL_KEYS = 8;
 
   final LaneContext context;
   final ReadSet reads;
   final WriteBuffer writes;
 
-  // Both are null unless the job is large.
+  // The following two fields are null unless the job is large.
   final @Nullable LockingReader locking;
   final @Nullable LargeJobMemory memory;
 
   final SpaceNeed space = new SpaceNeed();
+
+  /** Generates the random version IDs of the pages that the run writes. */
   final RandomGenerator stamps;
+
   ExecutionTier tier = ExecutionTier.LOOP;
 
-  /** The number of the running job, from 1. */
+  /** The 1-based number of the running job. */
   int job;
 
-  /** How many jobs came before the first that lacked a record; -1 = none lacked one. */
+  /** The number of jobs before the first one that missed, or -1 if no job has missed. */
   int completeJobs = -1;
 
-  /** Why a job that waited for a record did not get it. */
+  /** The reason why a job's blocking read failed, or null if none has failed. */
   BatchReader.@Nullable Outcome interruption;
 
   int hits;
@@ -54,23 +67,32 @@ final class BatchWorkspace {
 
   private final @Nullable BatchReader reader;
 
-  /** The keys that the running job has looked at, if it is a plain read. */
+  /** The keys that the running job has read, if the job is a plain read. */
   private final List<BatchKey> plainKeys = new ArrayList<>();
 
-  /** Connections that have read at the instant of the commit, and so must not go back in time. */
+  /**
+   * The connections that have a read linearized at the commit. Their later reads must not be
+   * linearized earlier.
+   */
   private final Set<JobSource> atCommit = new LinkedHashSet<>();
 
   private boolean isPlainRead;
 
-  /** Whether the running job has seen a write of this batch, or a speculative read. */
+  /**
+   * Whether the running job has observed a write of this batch, or a speculative (possibly stale)
+   * read.
+   */
   private boolean sawUncommitted;
 
-  /** Whether a command of a MULTI or script that lacks a page or a key waits for it. */
+  /**
+   * Whether a command in a MULTI or script blocks until a missing page is read. The next field does
+   * the same for keys.
+   */
   private final boolean waitsForPages;
 
   private final boolean waitsForKeys;
 
-  /** What the running command has lacked. A listing counts as a page. */
+  /** Whether the running command has missed a page, a key listing or the clock. */
   private boolean missedPage;
 
   private boolean missedKey;
@@ -79,7 +101,9 @@ final class BatchWorkspace {
   private int internalKeys;
 
   /**
-   * @param reader null if the jobs may use only what is read already
+   * Creates the workspace of an optimistic batch.
+   *
+   * @param reader reads missing records, or null if the jobs may use only what is already loaded
    */
   BatchWorkspace(
       LaneContext context, ReadSet reads, @Nullable BatchReader reader, List<Job> jobs, long seed) {
@@ -133,12 +157,12 @@ final class BatchWorkspace {
     needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE && context.hasLargeTransactions();
   }
 
-  /** Whether a record was missing, so that the run must be repeated. */
+  /** Returns whether a record was missing, so that the run must be repeated. */
   boolean isDiscarded() {
     return completeJobs >= 0;
   }
 
-  /** Whether the jobs together exceed the limits of one commit. */
+  /** Returns whether the jobs together exceed the limits of one commit. */
   boolean isTooLarge() {
     return needsLargeJob || writes.hasOverflowed() || usedKeys > TxnLimits.MAX_OPS;
   }
@@ -152,16 +176,18 @@ final class BatchWorkspace {
 
   void endJob(Job ended) {
     if (isPlainRead) {
-      sawUncommitted |= writes.hasWritten(); // a read writes when fields are due
+      sawUncommitted |= writes.hasWritten(); // Even a read writes if it finds expired hash fields.
       ended.result.independent = linearizeRead(ended.source);
     } else if (ended.isCompound() || !writes.hasWritten()) {
-      atCommit.add(ended.source); // a later read may overtake only a single write
+      // A later read may be linearized before this job only if the job is a single write command.
+      atCommit.add(ended.source);
     }
   }
 
   /**
-   * A plain read takes effect when its keys were read. If it has seen uncommitted data, or keys of
-   * different instants, it takes effect at the commit instead, which must then validate its keys.
+   * Chooses the linearization point of a plain read, which is normally the time at which its keys
+   * were read. If the read observed uncommitted data or keys from different instants, it is
+   * linearized at the commit instead, which must then validate its keys.
    *
    * @return whether the read is independent of the commit
    */
@@ -178,7 +204,7 @@ final class BatchWorkspace {
     return !needsCheck;
   }
 
-  /** Discards this run, because the running job needs a page, a listing or the time. */
+  /** Discards this run, because the running job needs a page, a key listing or the clock. */
   void miss() {
     missedPage = true;
     completeJobs = isDiscarded() ? completeJobs : job - 1;
@@ -190,7 +216,10 @@ final class BatchWorkspace {
     completeJobs = isDiscarded() ? completeJobs : job - 1;
   }
 
-  /** Call it before each command. Returns whether the command may wait for records. */
+  /**
+   * Resets the per-command state, and must be called before each command. Returns whether the
+   * command may block on missing records.
+   */
   boolean beginCommand() {
     missedPage = false;
     missedKey = false;
@@ -210,17 +239,24 @@ final class BatchWorkspace {
     return missedKey || missedPage;
   }
 
-  /** Keys that a wrong prediction names must not use up the job's memory. */
+  /**
+   * Returns whether a large script that missed a key may continue with a predicted reply, to
+   * discover further keys. Prediction stops when memory is low, because mispredicted keys must not
+   * exhaust the job's memory.
+   */
   boolean mayPredict() {
     return missedKey && memory != null && !memory.isNearlyFull();
   }
 
-  /** Whether the running command has lacked a record for which it waits. */
+  /**
+   * Returns whether the running command has missed a record and must block until the record is
+   * read.
+   */
   boolean mustWait() {
     return (missedPage || (missedKey && waitsForKeys)) && !isInterrupted();
   }
 
-  /** Whether a record that the job has waited for could not be read. */
+  /** Returns whether a blocking read of the job has failed. */
   boolean isInterrupted() {
     return interruption != null || (locking != null && locking.failure != null);
   }
@@ -228,9 +264,9 @@ final class BatchWorkspace {
   /**
    * Blocks a worker thread until the missing records are read.
    *
-   * @param wasDiscarded whether an earlier command has lacked a record; if not, the run is valid
-   *     again
-   * @throws NotReadYet if they cannot be read
+   * @param wasDiscarded whether an earlier command also missed a record; if not, the run becomes
+   *     valid again
+   * @throws NotReadYet if the records cannot be read
    */
   void awaitReads(boolean wasDiscarded) {
     if (locking != null) {
@@ -247,7 +283,10 @@ final class BatchWorkspace {
     missedKey = false;
   }
 
-  /** Like {@link #use}, for an internal key, such as that of a stored script. */
+  /**
+   * Returns an internal key, such as that of a stored script. Unlike with {@link #use}, the first
+   * few are exempt from the key limit.
+   */
   BatchKey useInternal(ByteString name) {
     if (reads.key(name).uses == 0 && internalKeys < FREE_INTERNAL_KEYS) {
       internalKeys++;
@@ -276,7 +315,7 @@ final class BatchWorkspace {
     return key;
   }
 
-  /** Notes that the reply depends on the key's current state. */
+  /** Records that the reply depends on the key's current state. */
   void look(BatchKey key) {
     if (key.version != null) {
       sawUncommitted = true;
@@ -291,7 +330,7 @@ final class BatchWorkspace {
     }
   }
 
-  /** Requests the key's record, and discards the run, if the record was not read yet. */
+  /** Requests the key's record and discards the run, unless the record is already loaded. */
   void need(BatchKey key) {
     key.checked |= key.speculative;
     sawUncommitted |= key.speculative;
@@ -301,7 +340,10 @@ final class BatchWorkspace {
     }
   }
 
-  /** The groups' time in milliseconds, which comes with the records. */
+  /**
+   * Returns the Raft groups' clock in milliseconds, as reported by the reads. Discards the run if
+   * no read has reported it yet.
+   */
   long now() {
     if (reads.clockMillis() != 0) {
       return reads.clockMillis();
@@ -311,7 +353,10 @@ final class BatchWorkspace {
     return context.wallMillis();
   }
 
-  /** The time of one key's group. Another group's wrong clock must not expire the key's fields. */
+  /**
+   * Returns the clock of the key's own Raft group, so that another group's wrong clock cannot
+   * expire the key's hash fields.
+   */
   long clockOf(BatchKey key) {
     if (key.clockMillis != 0) {
       return key.clockMillis;
@@ -321,7 +366,10 @@ final class BatchWorkspace {
     return key.estimatedMillis != 0 ? key.estimatedMillis : context.wallMillis();
   }
 
-  /** The size of what was read and written, and of the collections that were opened. */
+  /**
+   * Returns the total size of the data that was read and written, and of the collections that were
+   * opened.
+   */
   long dataBytes() {
     long bytes = reads.bytes() + writes.bytes();
     for (BatchKey key : reads.keys()) {

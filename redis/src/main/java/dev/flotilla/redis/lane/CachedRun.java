@@ -7,15 +7,22 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Runs read-only commands on cached records, outside any lane and on any event loop. */
+/**
+ * Runs read-only Redis commands directly on cached records, on any event loop. Each command is
+ * wrapped in a {@link Job} and executed by the same code as a batch, but bypasses the lanes (the
+ * queues in which commands are normally batched and committed).
+ */
 public final class CachedRun {
   private static final JobSource NO_CONNECTION = new JobSource();
 
   private CachedRun() {}
 
   /**
-   * @param lookup holds the records of all commands' keys, in order
-   * @return the replies; null if the commands need uncached data, or too much time
+   * Runs the commands on the records of a cache lookup.
+   *
+   * @param lookup contains the records for the keys of all commands, in order
+   * @return the replies, or null if the commands must take the regular path, for example because
+   *     they need uncached data or too much time
    */
   public static @Nullable List<Reply> replies(
       LaneContext context,

@@ -26,7 +26,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The transaction that commits a batch: its writes, and the validation of its read set. */
+/**
+ * Builds the transaction that commits an optimistically executed batch of Redis commands: the
+ * batch's writes, and the revision checks that validate its read set. The first operation's Raft
+ * group is the primary of the two-phase commit. A write may edit parts (sub-records of a key, such
+ * as the pages of a collection's B+tree), and may carry a note (encoded keyspace events for the
+ * key's watchers).
+ */
 final class CommitPlan {
   private final ReadSet reads;
   private final List<Command> ops = new ArrayList<>();
@@ -37,10 +43,13 @@ final class CommitPlan {
   private int edits;
 
   /**
-   * @param contended the key of the last conflict, or null
+   * Builds the plan from the keys that the batch has read and written.
+   *
+   * @param contended the key that caused the most recent conflict, or null
    * @param messages the writes that publish the batch's Pub/Sub messages
-   * @param notes the encoded events for the watchers of each key
-   * @param makesRoom whether a group with a full disk is to accept the writes
+   * @param notes the note for each key that has one
+   * @param makesRoom whether the writes free space, so that a group with a full disk should accept
+   *     them
    */
   CommitPlan(
       ReadSet reads,
@@ -70,11 +79,12 @@ final class CommitPlan {
       ops.add(op);
     }
     if (primary > 0) {
-      // The first key's group takes no locks, so the busiest key goes there.
+      // The primary group takes no locks, so the most contended key goes first.
       Collections.swap(ops, 0, primary);
     }
     if (!messages.isEmpty()) {
-      // In the primary group, messages become visible at the commit, and so in commit order.
+      // Writes in the primary group become visible exactly at the commit, which keeps messages in
+      // commit order.
       ops.addAll(0, messages);
       writes = true;
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
@@ -110,7 +120,7 @@ final class CommitPlan {
     return writes;
   }
 
-  /** The error text if the transaction exceeds a limit, or null. */
+  /** Returns the error text if the transaction exceeds a limit, and otherwise null. */
   @Nullable String excess(int maxBytes, int maxRecords) {
     if (ops.size() > TxnLimits.MAX_OPS || ops.size() + edits > maxRecords) {
       return EngineErrors.TOO_MANY_KEYS;
@@ -125,7 +135,10 @@ final class CommitPlan {
     return bytes;
   }
 
-  /** Whether the batch has only read, and all at one instant, which needs no validation. */
+  /**
+   * Returns whether the batch is read-only and has read a consistent snapshot, which needs no
+   * validation.
+   */
   boolean needsNoRequest() {
     return !writes && (ops.isEmpty() || hasReadOneInstant());
   }
@@ -134,7 +147,7 @@ final class CommitPlan {
     if (writes) {
       return KvRequest.Txn.ordered(ops, owner);
     }
-    // One round of checks cannot see that an absent key was created and deleted again.
+    // A single round of checks cannot detect that an absent key was created and deleted again.
     return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.looseRead(ops, null);
   }
 
@@ -151,10 +164,10 @@ final class CommitPlan {
   }
 
   /**
-   * Tells the caches and the blocked commands of the commit. This precedes the replies, so that a
-   * blocked command runs before the writer's next one.
+   * Updates the caches and wakes blocked commands after the commit. This happens before the replies
+   * are sent, so that a blocked command runs before the writer's next command.
    *
-   * @param results empty if the answer has none
+   * @param results the result of each operation, or empty if the response contains none
    * @param isLatest whether no later batch can have changed the keys
    */
   void committed(LaneContext context, List<CommandResult> results, boolean isLatest) {
@@ -194,7 +207,10 @@ final class CommitPlan {
     }
   }
 
-  /** Whether the plan writes, but has no page edit, internal key or exemption from a full disk. */
+  /**
+   * Returns whether the plan writes, but edits no page, touches no internal key, and is not exempt
+   * from the full-disk check.
+   */
   boolean writesOnlyWholeUserKeys() {
     return writes
         && edits == 0
@@ -204,12 +220,15 @@ final class CommitPlan {
                     && RedisKeys.ALL_DATABASES.contains(CommandOperation.of(op).key(op)));
   }
 
-  /** Whether the commit fails if a key has changed since it was read. */
+  /** Returns whether the commit fails if a key has changed since it was read. */
   boolean validates() {
     return validates;
   }
 
-  /** The plan as one plain write, if it changes one key that has no parts; otherwise null. */
+  /**
+   * Returns the plan as one non-transactional write if it changes a single key without parts, and
+   * otherwise null.
+   */
   @Nullable Command asSingleKeyWrite() {
     Command op = ops.size() == 1 ? ops.getFirst() : null;
     if (op == null || op.hasCheck() || op.getMakesRoom()) {
@@ -224,7 +243,10 @@ final class CommitPlan {
         : null;
   }
 
-  /** The operation for a key that a large job has written, whose pages are staged apart. */
+  /**
+   * Returns the operation for a key without its page edits. Large transactions use this form,
+   * because they stage their pages separately.
+   */
   static Command withoutEdits(BatchKey key, @Nullable ByteString note) {
     return withNote(Objects.requireNonNull(operation(key, false)), note);
   }
@@ -244,7 +266,8 @@ final class CommitPlan {
       Delete.Builder delete = Delete.newBuilder().setKey(key.name);
       return op.setDelete(condition == null ? delete : delete.setCondition(condition)).build();
     }
-    // The answer to a Touch lacks the change revision, which client tracking needs.
+    // The response to a Touch (an expiry-only update) lacks the change revision, which client
+    // tracking needs.
     if (!version.valueChanged() && (!key.trackedAfterWrite || key.lacksValue())) {
       Touch.Builder touch =
           Touch.newBuilder().setKey(key.name).setExpiresAtMillis(item.expiresAtMillis());

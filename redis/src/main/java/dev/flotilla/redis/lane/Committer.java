@@ -15,11 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends the commits of all batches, and chooses their form on the wire.
+ * Sends the commits of all batches of jobs (Redis commands or MULTI blocks), and chooses the type
+ * of request for each.
  *
  * <p>Two kinds of commit are combined with others that arrive at about the same time (group
- * commit): writes of a single key, which need no transaction, and small transactions, such as a
- * pipeline of SETs or a MULTI, which share one two-phase commit.
+ * commit): single-key writes, which need no transaction, and small transactions, such as a pipeline
+ * of SETs or a MULTI, which share one two-phase commit. A batch that has reserved its keys, to keep
+ * younger batches from writing them, always commits alone.
  */
 final class Committer {
 
@@ -27,14 +29,14 @@ final class Committer {
   private static final int RECENT_KEYS = 1 << 12;
 
   /**
-   * One batch's conflict aborts all batches of a transaction. For this long afterwards, only blind
-   * writes share one.
+   * The time after an aborted shared transaction during which only blind writes are combined. A
+   * conflict of one batch aborts all batches in its transaction.
    */
   private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * What the batches of one transaction have in common, so that a group that is down delays only
-   * its own writers, and none beyond its timeout.
+   * The properties that batches must have in common to share a transaction. An unavailable Raft
+   * group then delays only its own writers, and no batch waits beyond its timeout.
    */
   private record SharingKey(BitSet groups, boolean awaitsOutcome) {}
 
@@ -66,9 +68,9 @@ final class Committer {
   }
 
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
-    // Only a transaction of its own releases a batch's reservations.
+    // A batch's reservations are released only by a transaction that it does not share.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
-      // Only a transaction can wait for an unknown outcome.
+      // Only a transaction can keep waiting until an unknown outcome is resolved.
       Command write = batch.anyJob(Job::awaitsOutcome) ? null : plan.asSingleKeyWrite();
       if (write != null && !mayBeReserved(CommandOperation.of(write).key(write))) {
         return enqueue(singleKeyWrites, batch, List.of(write), plan.bytes());
@@ -81,8 +83,10 @@ final class Committer {
   }
 
   /**
-   * Only transactions yield to reservations. A balancer learns of new ones some milliseconds late,
-   * in which the writes of a hot key would keep defeating another balancer's batch.
+   * Returns whether another batch may have reserved the key, in which case the write needs a
+   * transaction, because only transactions yield to reservations. A hot key always counts as
+   * reserved: the balancer learns of new reservations some milliseconds late, and during that time
+   * its writes would repeatedly abort another balancer's batch.
    */
   private boolean mayBeReserved(ByteString key) {
     long hash = KeyHash.of(key);

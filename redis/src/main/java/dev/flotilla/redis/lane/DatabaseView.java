@@ -19,12 +19,23 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The keys with one prefix, as one job sees them. */
+/**
+ * The view that a job (a Redis command or MULTI block) has of the keys under one prefix: a Redis
+ * database, or the internal keys. Reads come from the batch's workspace and writes are buffered
+ * there. Reading data that is not loaded requests it and discards the current run, which is
+ * repeated later.
+ *
+ * <p>A part is a numbered sub-record of a key, such as a page of a collection's B+tree, and a stamp
+ * is the random ID of one version of a page.
+ */
 class DatabaseView implements KeyView {
   final BatchWorkspace workspace;
   ByteString prefix;
 
-  /** Null for internal keys, such as stored scripts, whose accesses are not checked here. */
+  /**
+   * The permission checker, or null for internal keys such as stored scripts, whose accesses are
+   * not checked here.
+   */
   private final @Nullable JobAccess access;
 
   DatabaseView(BatchWorkspace workspace, ByteString prefix, @Nullable JobAccess access) {
@@ -40,7 +51,7 @@ class DatabaseView implements KeyView {
     }
     BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
     if (access == null && write) {
-      // Two balancers may change the same list of scripts.
+      // Validate the key at commit, because two balancers may change the same list of scripts.
       opened.checked |= opened.isRead();
       workspace.space.grows();
     }
@@ -204,7 +215,10 @@ class DatabaseView implements KeyView {
     return null;
   }
 
-  /** The part as this run has written it, or else as it was read; null if it is unread. */
+  /**
+   * Returns the part as this run has written it, or else as it was read, or null if it is not
+   * loaded.
+   */
   private static @Nullable ByteString known(BatchKey owner, long number) {
     BatchKey.Version version = owner.version;
     if (version != null) {
@@ -218,7 +232,10 @@ class DatabaseView implements KeyView {
     return stored == null ? ByteString.EMPTY : stored.parts.get(number);
   }
 
-  /** The key from which a part that is not known must be read. */
+  /**
+   * Returns the key from which unloaded parts must be read, which differs from {@code owner} after
+   * a copy.
+   */
   private static BatchKey source(BatchKey owner) {
     return Objects.requireNonNull(owner.partsOwner());
   }

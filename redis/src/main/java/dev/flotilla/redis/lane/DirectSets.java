@@ -26,9 +26,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the plain SETs of one connection loop straight to the router, and is confined to that loop.
- * A SET whose key is in use takes a lane instead, so it cannot starve the batch that has read the
- * key, and the SETs of a hot key become one write.
+ * The fast path for plain SETs (no option but EX or PX), which sends them from the connection's
+ * event loop straight to the router. Each event loop has its own instance, which is confined to
+ * that loop.
+ *
+ * <p>A SET whose key is in use instead becomes a job in a lane (a queue of commands that share keys
+ * and run as one batch), so that it cannot starve a batch that has read the key, and the SETs of a
+ * hot key are coalesced into one write. The lanes run on one designated event loop, the engine
+ * loop.
  */
 public final class DirectSets {
   private record Pending(
@@ -50,8 +55,9 @@ public final class DirectSets {
   }
 
   /**
-   * Sends a command whose rights are checked, or returns false if it needs a lane. The connection
-   * must start no other command until it has the result, which comes on its own loop.
+   * Sends a command whose permissions have been checked, or returns false if the command needs a
+   * lane. The connection must not start another command until the result is delivered on its event
+   * loop.
    */
   public boolean trySend(Invocation command, JobSource source, Consumer<JobResult> onResult) {
     if (command.plainSet() == null
@@ -71,7 +77,10 @@ public final class DirectSets {
     private final BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
     private final JobResult success = new JobResult(0);
 
-    /** The connections that have no answer yet. The router's threads read this too. */
+    /**
+     * The connection of each SET that still awaits its response. The router's threads also read
+     * this array.
+     */
     private final AtomicReferenceArray<@Nullable JobSource> unanswered;
 
     Request(List<Pending> sets) {
@@ -115,14 +124,20 @@ public final class DirectSets {
       }
     }
 
-    /** Runs on the engine loop, which may have cached the key, or have clients blocked on it. */
+    /**
+     * Invalidates the cached key and wakes the clients that are blocked on it. Runs on the engine
+     * loop.
+     */
     private void announce(ByteString key) {
       context.events.batchEnded(1, 0);
       context.speculation.forget(key);
       context.waiters.changed(key, KeyType.STRING);
     }
 
-    /** A client that has left after a long wait has probably sent its SET again. */
+    /**
+     * Stops retrying for clients that disconnected after a long wait, because they have probably
+     * sent their SET again.
+     */
     @Override
     public boolean mayRepeat(boolean inDoubt) {
       deadline.noteFailure();

@@ -2,17 +2,24 @@ package dev.flotilla.redis.lane;
 
 import java.util.concurrent.TimeUnit;
 
-/** Where a job runs. A job that exceeds the limits of its tier restarts in the next. */
+/**
+ * The kind of thread on which a job (a Redis command or MULTI block) runs. A job that exceeds the
+ * limits of its tier restarts in the next tier.
+ */
 enum ExecutionTier {
-  /** On an event loop, which many connections share. */
+  /** Runs on an event loop, which many connections share. */
   LOOP(512 << 10, 5),
+  /** Runs on the worker threads for short jobs. */
   BRIEF(16 << 20, 100),
-  /** Alone in its batch, on the threads for lengthy jobs. */
+  /** Runs on the worker threads for long jobs, and is not batched with other jobs. */
   LENGTHY(Long.MAX_VALUE, Long.MAX_VALUE),
-  /** Like {@link #LENGTHY}, but the job blocks for each unread record instead of restarting. */
+  /**
+   * Runs like {@link #LENGTHY}, but blocks on each record that is not loaded yet, instead of
+   * restarting after the record is read.
+   */
   WAITING(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  /** The limit on the values and pages that one job reads and writes. */
+  /** The maximum total size of the values and B+tree pages that one job reads and writes. */
   final long maxBytes;
 
   /** The running time after which a MULTI or script starts no further command in this tier. */

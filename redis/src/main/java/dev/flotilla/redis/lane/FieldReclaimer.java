@@ -34,11 +34,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires and removes the hash fields that no command meets. It polls each group for its due keys,
- * and runs an ordinary job on each. Every balancer does so, and competing jobs merely conflict.
+ * Performs active expiration of hash fields, for the hashes that no command accesses. The reclaimer
+ * polls each Raft group for due keys (hashes with expired fields), and submits an internal command
+ * for each as an ordinary job to the lanes (the queues in which commands are batched and
+ * committed). Every balancer does this independently, and competing jobs merely conflict.
  *
- * <p>An answer tells when to poll next. This balancer's own reads and writes of a near deadline
- * bring the poll forward, so an idle cluster is rarely asked.
+ * <p>Each response says when to poll next. The poll is brought forward when a command on this
+ * balancer reads or writes a field that expires soon, so an idle cluster is rarely polled.
  */
 public final class FieldReclaimer {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -47,12 +49,12 @@ public final class FieldReclaimer {
   private static final int PAGE_KEYS = 64;
   private static final int MAX_BUSY_KEYS = 4 * PAGE_KEYS;
 
-  /** The jobs of one page of keys share this number of fields. */
+  /** The number of fields to remove per page of keys, divided evenly among the page's jobs. */
   private static final int PAGE_FIELDS = 1_024;
 
   private static final ByteString NAME = ByteString.copyFromUtf8("RECLAIM");
 
-  /** The job's command, which is in no table that clients reach. */
+  /** The internal command that the jobs run. Clients cannot invoke it. */
   private static final CommandSpec RECLAIM =
       CommandTable.builder()
           .group(CommandGroup.HASH)
@@ -83,7 +85,9 @@ public final class FieldReclaimer {
   }
 
   /**
-   * Follows the layout, and sets the timers of the polls that are near. Call it once per second.
+   * Updates the pollers to match the current groups, and schedules the polls that are due soon.
+   * Does nothing until the feature level (the cluster-wide format version) supports field expiry.
+   * Call this method once per second.
    */
   public void tick() {
     if (context.router.layout().level() < Levels.V0_6) {
@@ -93,13 +97,16 @@ public final class FieldReclaimer {
     pollers.keySet().retainAll(slots.groups());
     for (int group : slots.groups()) {
       GroupPoller poller = pollers.computeIfAbsent(group, GroupPoller::new);
-      // A move may have brought keys that are due.
+      // A slot migration may have brought in keys that are due.
       poller.pollWithin(slots.epoch() == epoch ? Long.MAX_VALUE : 0);
     }
     epoch = slots.epoch();
   }
 
-  /** Notes that a key will have fields to remove. Any thread may call this method. */
+  /**
+   * Reports that a key will have expired fields after the given delay. Any thread may call this
+   * method.
+   */
   public void expect(ByteString key, long inMillis) {
     GroupPoller poller =
         inMillis > 2 * IDLE_PAUSE_MILLIS ? null : pollers.get(context.groupOf(key));
@@ -126,12 +133,15 @@ public final class FieldReclaimer {
 
   /** Works through the due keys of one group, a page at a time. */
   private final class GroupPoller {
-    /** Whether a command has met a near deadline since the last pass began. */
+    /**
+     * Whether a command has encountered a field that expires soon since the last pass over the due
+     * keys began.
+     */
     final AtomicBoolean hasNearDeadline = new AtomicBoolean();
 
     private final int group;
 
-    /** The keys whose jobs have not ended, or have failed within the last second. */
+    /** The keys whose jobs are still running, or have failed within the last second. */
     private final Set<ByteString> busyKeys = new HashSet<>();
 
     private ByteString cursor = ByteString.EMPTY;
@@ -145,7 +155,10 @@ public final class FieldReclaimer {
       this.group = group;
     }
 
-    /** Timers cannot be cancelled, so a distant poll gets its timer from a later tick. */
+    /**
+     * Ensures that the next poll happens within the given time. Timers cannot be cancelled, so the
+     * timer of a poll far in the future is set by a later tick.
+     */
     void pollWithin(long nanos) {
       long now = context.nanoTime();
       long delayNanos = Math.clamp(pollAtNanos - now, 0, nanos);
@@ -185,7 +198,8 @@ public final class FieldReclaimer {
     }
 
     /**
-     * Waits for the jobs only for a second, because a large transaction may hold a key for minutes.
+     * Starts a job for each key of the page. The poller waits at most one second for the jobs,
+     * because a large transaction may lock a key for minutes.
      */
     private void reclaimAll(DueKeyPage page, long startNanos) {
       List<ByteString> keys =
@@ -231,7 +245,7 @@ public final class FieldReclaimer {
 
     private long pauseAfter(DueKeyPage page, long tookNanos) {
       if (hasBacklog || !cursor.isEmpty()) {
-        return Math.min(tookNanos, MIN_PAUSE_NANOS); // leaves time for clients
+        return Math.min(tookNanos, MIN_PAUSE_NANOS); // The pause leaves time for client commands.
       }
       if (hasNearDeadline.get() || page.getKeysCount() > 0) {
         return MIN_PAUSE_NANOS;
@@ -240,7 +254,7 @@ public final class FieldReclaimer {
           page.getNextDueMillis() == 0
               ? IDLE_PAUSE_MILLIS
               : Math.min(IDLE_PAUSE_MILLIS, page.getNextDueMillis());
-      // The jitter lets one balancer finish before the others ask.
+      // The jitter lets one balancer finish before the others poll.
       return TimeUnit.MILLISECONDS.toNanos(millis) + context.random.nextLong(MIN_PAUSE_NANOS);
     }
 

@@ -12,10 +12,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The quotas for which groups have lately refused a commit of these lanes. A group cannot tell the
- * commands of a batch apart, so it refuses whatever may add bytes. The lanes then judge each job
- * themselves for a second, and ask again by sending a commit as usual. A quota that also refuses
- * the judged commit is overfull.
+ * Remembers the storage quotas, by key prefix, for which a Raft group has recently rejected a
+ * commit of this balancer. A group cannot distinguish the commands of a batch, so it rejects every
+ * commit that may add bytes. For the next second the balancer checks each command against the quota
+ * itself, and after that it probes the quota by sending an unchecked commit. A quota that rejects
+ * even a checked commit is <i>overfull</i>.
  */
 final class FullQuotas {
   private static final long TRUSTED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -27,9 +28,13 @@ final class FullQuotas {
 
   private record Refusal(Fill fill, long nanos) {}
 
+  /**
+   * Tracks how elements move between queues, to recognize the consumers that a full quota still
+   * admits.
+   */
   final QueueFlows flows;
 
-  /** By prefix, the oldest first. */
+  /** The latest rejection for each quota prefix, oldest first. */
   private final LinkedHashMap<ByteString, Refusal> refusals = new LinkedHashMap<>();
 
   private final LongSupplier nanoTime;
@@ -39,7 +44,10 @@ final class FullQuotas {
     this.flows = new QueueFlows(nanoTime);
   }
 
-  /** The prefix of the quota that the answer to a commit names; null for any other answer. */
+  /**
+   * Returns the prefix of the quota that rejected a commit, or null if the response is not a quota
+   * rejection.
+   */
   static @Nullable ByteString refusing(KvAnswer answer) {
     KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
     return cause instanceof KvAnswer.Failed failed && failed.code() == FailureCode.QUOTA_EXCEEDED
@@ -48,7 +56,8 @@ final class FullQuotas {
   }
 
   /**
-   * Notes a refusal of a commit that was judged by these quotas, and returns those for the next.
+   * Records that a quota rejected a commit which had been checked against the given quotas, and
+   * returns the quotas to check the next attempt against.
    */
   Map<ByteString, Fill> afterRefusal(ByteString prefix, Map<ByteString, Fill> judgedBy) {
     Fill fill = judgedBy.containsKey(prefix) ? Fill.OVERFULL : Fill.FULL;
@@ -56,7 +65,10 @@ final class FullQuotas {
     return with(judgedBy);
   }
 
-  /** The quotas that are known to be full, merged with the given ones. The higher fill wins. */
+  /**
+   * Returns the quotas that are known to be full, merged with the given ones. Overfull takes
+   * precedence over full.
+   */
   Map<ByteString, Fill> with(Map<ByteString, Fill> others) {
     while (!refusals.isEmpty()
         && nanoTime.getAsLong() - refusals.firstEntry().getValue().nanos >= TRUSTED_NANOS) {

@@ -12,11 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One command as a client has sent it.
+ * One call of a Redis command, with its arguments and the caller's permissions.
  *
- * @param keys the stored names of the keys that it names
- * @param local whether the connection runs it, after the commit of its MULTI
- * @param plainSet not null for a SET that needs no read
+ * @param keys the keys among the arguments, with their database prefix
+ * @param local whether the connection itself runs the command, after the enclosing MULTI has
+ *     committed
+ * @param plainSet the parsed form of a SET that needs no read, or null for any other call
  */
 public record Invocation(
     CommandSpec spec,
@@ -41,26 +42,33 @@ public record Invocation(
     return new Invocation(spec, arguments, KeyRights.ALL, List.of(), true, null);
   }
 
-  /** The same command for a caller whose rights may have changed since it was sent. */
+  /**
+   * Returns a copy with the caller's current permissions, which may have changed since the command
+   * was received.
+   */
   public Invocation withRights(KeyRights present) {
     return new Invocation(spec, arguments, present, keys, local, plainSet);
   }
 
-  /** SORT and its like are reads unless they name a destination. */
+  /**
+   * Returns whether this call is a write. Commands such as SORT count as reads unless the call has
+   * a destination key.
+   */
   public boolean writes() {
     return spec.has(CommandFlag.WRITE)
         && (!(spec.keyPositions() instanceof KeyPositions.FirstAndStored positions)
             || positions.hasDestination(arguments));
   }
 
-  /** Whether the command overwrites its keys without reading them. */
+  /** Returns whether the command overwrites its keys without reading them. */
   boolean isBlind() {
     return plainSet != null || spec.has(CommandFlag.BLIND_WRITE);
   }
 
   /**
-   * A declared key for which the caller certainly lacks the right, or null. Which keys a command
-   * reads or writes is known only as it runs, so {@link JobAccess} checks each access again.
+   * Returns a declared key that the caller certainly may not access, or null if there is none.
+   * Which keys a command reads or writes is known only as it runs, so {@link JobAccess} checks each
+   * access again.
    */
   public @Nullable ByteString forbiddenKey() {
     boolean writesAny = false;

@@ -18,9 +18,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The unit of work in a lane: one command, or a whole MULTI. */
+/**
+ * The atomic unit of Redis work: one command, or a whole MULTI block. A job waits in a lane (a
+ * queue of jobs that share keys or connections), and runs optimistically as part of a batch,
+ * possibly several times. A job that exceeds the limits of an ordinary transaction runs again as a
+ * <i>large job</i>, which locks its keys.
+ */
 public final class Job {
-  /** A job with more arguments would block the event loop for too long. */
+  /**
+   * The maximum number of arguments of a job that runs on the event loop. A larger job would block
+   * the loop for too long.
+   */
   private static final int MAX_WORDS_ON_LOOP = 4096;
 
   private static final int ARGUMENT_OVERHEAD_BYTES = 48;
@@ -30,10 +38,13 @@ public final class Job {
   final List<Invocation> commands;
   final int database;
 
-  /** The change revisions of the keys that a MULTI watches; null for a single command. */
+  /**
+   * The revision at WATCH time of each key that a MULTI watches, or null if the job is a single
+   * command.
+   */
   final @Nullable Map<ByteString, Long> watched;
 
-  /** The stored names of the declared keys. */
+  /** The keys that the job declares, with their database prefix. */
   final List<ByteString> keys;
 
   final long bytes;
@@ -45,15 +56,18 @@ public final class Job {
   /** The lane assignments of {@link #keys}, while the job is in a lane. */
   List<Lane.Assignment> assignments = List.of();
 
-  /** The keys that stalled batches have held ever since the lane first deferred the job. */
+  /**
+   * The keys that have been blocked continuously by stalled (slow) batches since the lane first
+   * deferred this job.
+   */
   @Nullable List<Lane.Assignment> firstObstacles;
 
-  /** Gives a command such as SPOP the same random numbers in each run. */
+  /** The random seed, which gives a command such as SPOP the same numbers in each run. */
   long seed;
 
   ExecutionTier tier;
 
-  /** The memory that the job may hold as a large transaction. */
+  /** The memory limit that applies if this job runs as a large job. */
   long maxLargeBytes;
 
   /** The result of the latest run. */
@@ -62,16 +76,22 @@ public final class Job {
   /** Whether the job must stay queued, because something outside the lanes has to finish first. */
   boolean suspended;
 
-  /** Whether the job runs alone, because a group has rejected a batch that it was in. */
+  /** Whether the job runs alone, because a Raft group has rejected a batch that contained it. */
   boolean isolated;
 
-  /** Whether the commit omits the job's scripts, because of a full disk or too many keys. */
+  /**
+   * Whether the job's scripts run without being stored for EVALSHA, because of a full disk or too
+   * many keys.
+   */
   boolean storesNoScripts;
 
   boolean missedCache;
   boolean hasBlocked;
 
-  /** Whether the job only finds out if its command would block, and discards any writes. */
+  /**
+   * Whether the job is a probe: a trial run that only determines whether its command would block,
+   * and discards any writes.
+   */
   boolean isProbe;
 
   /** Whether the job was queued behind a batch that kept failing. */
@@ -84,7 +104,9 @@ public final class Job {
   private long number;
 
   /**
-   * @param onResult is called once, on the engine loop
+   * Creates a job.
+   *
+   * @param onResult called exactly once, on the event loop that runs the lanes
    */
   public Job(
       JobSource source,
@@ -123,8 +145,9 @@ public final class Job {
   }
 
   /**
-   * Makes the lanes refuse this job if they have refused an earlier one of its pipeline. The
-   * session would hear of that too late. Both numbers count the connection's commands from 1.
+   * Records the job's position in its pipeline, so that the lanes refuse this job if they have
+   * refused an earlier one of that pipeline. The session would learn of the refusal too late. Both
+   * arguments are 1-based sequence numbers of the connection's commands.
    */
   public Job inPipeline(long firstCommand, long ownCommand) {
     pipelineStart = firstCommand;
@@ -138,7 +161,7 @@ public final class Job {
     return this;
   }
 
-  /** Notes that the cache has just failed to answer the job, so its batch need not ask again. */
+  /** Records that the job has just missed the read cache, so that its batch skips the lookup. */
   public Job afterCacheMiss() {
     missedCache = true;
     return this;
@@ -150,8 +173,8 @@ public final class Job {
   }
 
   /**
-   * Whether the job gets no further attempt. A client that has closed its connection after a long
-   * wait has probably sent the command again. Any thread may ask.
+   * Returns whether the job must not be attempted again. One reason is a client that disconnected
+   * after a long wait, and has probably resent the command. Any thread may call this method.
    */
   boolean isCancelled(boolean batchKeepsFailing) {
     return auditFailed
@@ -160,19 +183,25 @@ public final class Job {
         || (source.isClosed() && mayBlock());
   }
 
-  /** Like {@link #isCancelled}, but a running large job continues if its client disconnects. */
+  /**
+   * Returns whether a running large job must abort. Unlike with {@link #isCancelled}, a disconnect
+   * cancels only a blocking command.
+   */
   boolean mustNotCommit() {
     return auditFailed || (source.isClosed() && mayBlock());
   }
 
-  /** The memory of the arguments. */
+  /** Returns the estimated heap size of the arguments. */
   long heapBytes() {
     return bytes
         + (long) words * ARGUMENT_OVERHEAD_BYTES
         + (long) commands.size() * COMMAND_OVERHEAD_BYTES;
   }
 
-  /** The bytes of the arguments that string commands will probably store without copying them. */
+  /**
+   * Returns the size of the arguments that string commands will probably store without copying
+   * them.
+   */
   long stringBytes() {
     return commands.stream()
         .filter(command -> command.spec().group() == CommandGroup.STRING)
@@ -181,8 +210,9 @@ public final class Job {
   }
 
   /**
-   * Whether the job waits for an unknown outcome instead of getting TIMEOUT. Queue workers exit
-   * after that error, and the element of a pop would be lost.
+   * Returns whether the job waits for an in-doubt commit to be resolved instead of failing with
+   * TIMEOUT. The workers of task-queue libraries exit after that error, and a popped element would
+   * be lost.
    */
   boolean awaitsOutcome() {
     return (watched != null || mayBlock()) && !source.hasEndedInput();
@@ -200,7 +230,7 @@ public final class Job {
     return watched == null && commands.getFirst().spec().has(CommandFlag.BLOCKING);
   }
 
-  /** Whether the job is a single command that only reads, which a commit need not validate. */
+  /** Returns whether the job is a single read-only command, which a commit need not validate. */
   boolean isPlainRead() {
     return isProbe || (!isCompound() && !commands.getFirst().writes());
   }
@@ -209,7 +239,10 @@ public final class Job {
     return mayWrite && !isProbe;
   }
 
-  /** Logs the undeclared keys and the flushes of the latest run. A failure cancels the job. */
+  /**
+   * Writes the latest run's flushes and accesses to undeclared keys to the audit log. If logging
+   * fails, the job is cancelled.
+   */
   void audit() {
     auditUndeclaredKeys();
     if (result.massDeletions.isEmpty()) {
@@ -228,7 +261,7 @@ public final class Job {
     if (result.undeclared.isEmpty()) {
       return;
     }
-    // Writes come first, because a line of the log has room for only so many keys.
+    // Writes come first, because a line of the audit log holds a limited number of keys.
     Map<String, Set<ByteString>> lines = new LinkedHashMap<>();
     result.undeclared.stream()
         .filter(access -> !audited.contains(access))
@@ -242,7 +275,7 @@ public final class Job {
             .allMatch(line -> rights.audit(line.getKey(), List.copyOf(line.getValue())));
   }
 
-  /** Replaces the result of the latest run. */
+  /** Replaces the result of the latest run with the given reply. */
   void answer(Reply reply, CommandOutcome outcome) {
     result = new JobResult(database);
     result.reply = reply;
@@ -254,7 +287,9 @@ public final class Job {
     result.exceeded = limit;
   }
 
-  /** Counts a limit that the final result has exceeded. Quotas have counters of their own. */
+  /**
+   * Reports the limit that the final run exceeded, if any. Quota rejections are counted separately.
+   */
   void reportLimit(EngineEvents events) {
     LimitExceeded exceeded = result.exceeded != null ? result.exceeded : result.exceededByCommand;
     if (exceeded != null && !exceeded.text().startsWith("OOM ")) {
@@ -267,7 +302,7 @@ public final class Job {
     }
   }
 
-  /** Hands the result over to the connection. */
+  /** Delivers the result to the connection. */
   void end(PartTimer timer) {
     if (number > 0 && result.endsPipeline(source) && !followsRefusal()) {
       source.refusedCommand = number;

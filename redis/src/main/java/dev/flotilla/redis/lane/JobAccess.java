@@ -11,9 +11,16 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the rights for each access of a job to a key, and accounts for the access. */
+/**
+ * Checks the caller's permissions on each key access of a job (a Redis command or MULTI block).
+ * Accesses are also recorded for the audit log, the keyspace hit and miss counters, and the job's
+ * work limit.
+ */
 final class JobAccess {
-  /** Null unless client tracking, keyspace notifications or an expiry of fields need it. */
+  /**
+   * The record of the keys that the job reads and changes, or null unless client tracking, keyspace
+   * notifications or hash field expiry need it.
+   */
   @Nullable JobTrace trace;
 
   KeyRights rights = KeyRights.ALL;
@@ -23,7 +30,7 @@ final class JobAccess {
   private final BatchWorkspace workspace;
   private final JobResult result;
 
-  /** The command as the client has sent it, also while a script calls others. */
+  /** The top-level command that the client sent, even while a script calls other commands. */
   private @Nullable Invocation command;
 
   private @Nullable Set<ByteString> declaredKeys;
@@ -44,7 +51,10 @@ final class JobAccess {
     rights = next.rights();
   }
 
-  /** Runs the write that expires a key's fields, which is not the caller's. */
+  /**
+   * Runs the write that expires a hash's fields. The write is not made on the caller's behalf, so
+   * it needs no permissions.
+   */
   void expireFields(Job job, BatchKey key, Runnable write) {
     if (trace == null) {
       trace = new JobTrace(workspace, job);
@@ -92,6 +102,9 @@ final class JobAccess {
     return new JobResult.Access(Objects.requireNonNull(command).spec().name(), name, write);
   }
 
+  /**
+   * Counts processed bytes, and aborts the run if the job must restart on a thread for longer work.
+   */
   void touched(long bytes) {
     bytesTouched += bytes;
     if (bytesTouched > workspace.tier.maxBytes) {

@@ -37,11 +37,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the commands of one job. Their handlers see it as their context and selected database. */
+/**
+ * Runs the commands of one job (a Redis command or MULTI block), and serves their handlers as the
+ * command context and the view of the selected database. Writes are buffered in the batch's
+ * workspace. A run that needs data which is not loaded is discarded, and repeated once the data has
+ * been read. Commands are checked against the feature level, the cluster-wide version that enables
+ * new formats.
+ */
 final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
 
-  /** Each command has a limit, but thousands in a MULTI could hold a shared thread for hours. */
+  /**
+   * The time limit of a MULTI. Each command has its own limit, but thousands of commands could
+   * still occupy a shared thread for hours.
+   */
   private static final int MAX_MULTI_SECONDS = 10;
 
   private final Job job;
@@ -64,6 +73,8 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   /**
+   * Runs the job and returns its reply.
+   *
    * @throws RunAborted if the job must have no effect
    */
   Reply run() {
@@ -95,7 +106,10 @@ final class JobContext extends DatabaseView implements CommandContext {
     return Reply.array(replies);
   }
 
-  /** Returns the job's running time, or throws if that exceeds its tier's limit. */
+  /**
+   * Returns the job's running time, or throws if that exceeds the limit of its execution tier (the
+   * kind of thread it runs on).
+   */
   private long checkTime() {
     long nanos = workspace.context.nanoTime() - startNanos;
     if (nanos > workspace.tier.maxNanos) {
@@ -191,7 +205,10 @@ final class JobContext extends DatabaseView implements CommandContext {
     }
   }
 
-  /** Repeats one command until its records are read, so the script need not restart. */
+  /**
+   * Runs one command, and repeats it after blocking on missing records, so that the enclosing MULTI
+   * or script need not restart.
+   */
   private Reply handleWithWaits(
       CommandHandler handler,
       List<ByteString> arguments,
@@ -407,7 +424,8 @@ final class JobContext extends DatabaseView implements CommandContext {
       List<ByteString> again) {
     if (mayBlock()) {
       KeyType type = Objects.requireNonNull(job.commands.getFirst().spec().awaitedType());
-      // A waiter shares the names with its command, because idle workers may hold many.
+      // Reuse the job's key list where possible to save memory, because idle clients may block on
+      // many keys.
       List<ByteString> stored =
           keys.size() == job.keys.size() ? job.keys : keys.stream().map(prefix::concat).toList();
       result.unserved = new JobResult.Unserved(new Wait(stored, type, group, timeoutMillis), again);

@@ -12,15 +12,19 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What one run of a job has produced, apart from its writes. */
+/**
+ * The reply and the other results of one run of a job (a Redis command or MULTI block), apart from
+ * its writes. A change revision is the revision at which a key's value or expiry last changed.
+ */
 public final class JobResult {
-  /** A command's use of a stored key. */
+  /** A command's access to a key, whose name includes the database prefix. */
   public record Access(String command, ByteString key, boolean write) {}
 
   /**
-   * Describes a blocking command that has found nothing. Its reply is the one for a timeout.
+   * Describes a blocking command that found no data and must wait. The job's reply is then the one
+   * to send on a timeout.
    *
-   * @param again the arguments of later runs
+   * @param again the arguments for the command's later runs
    */
   public record Unserved(Wait what, List<ByteString> again) {}
 
@@ -28,16 +32,16 @@ public final class JobResult {
   CommandOutcome outcome = CommandOutcome.ANSWERED;
   int database;
 
-  /** Whether the reply holds even if the batch's transaction fails. */
+  /** Whether the reply is valid even if the transaction of the job's batch fails. */
   boolean independent;
 
-  /** The uses of keys that the command does not name, if the audit log wants them. */
+  /** The accesses to keys that the command did not declare, if the audit log requires them. */
   Set<Access> undeclared = Set.of();
 
-  /** The flushes of this run, as the audit log names them. */
+  /** The audit log descriptions of this run's flushes. */
   Set<String> massDeletions = Set.of();
 
-  /** A limit that has failed one command, without ending the job. */
+  /** A limit that made one command fail without aborting the job, or null. */
   @Nullable LimitExceeded exceededByCommand;
 
   boolean needsWriteLane;
@@ -61,22 +65,24 @@ public final class JobResult {
     return outcome;
   }
 
-  /** Whether the client may send the rest of the pipeline again, so that it must not run. */
+  /**
+   * Returns whether the rest of the pipeline must not run, because the client may send it again.
+   */
   public boolean endsPipeline(JobSource source) {
     return outcome.isRefusal() || (outcome == CommandOutcome.UNKNOWN && source.hasEndedInput());
   }
 
-  /** The database that is selected after the job. */
+  /** Returns the database that is selected after the job. */
   public int database() {
     return database;
   }
 
-  /** The change revisions that a WATCH has read. */
+  /** Returns the change revisions that a WATCH has read. */
   public Map<ByteString, Long> revisions() {
     return revisions;
   }
 
-  /** The first access for which the caller had no right. */
+  /** Returns the first access for which the caller lacked permission, or null if there was none. */
   public @Nullable Access denial() {
     return denial;
   }
@@ -89,17 +95,22 @@ public final class JobResult {
     return unserved;
   }
 
-  /** Whether a probe has tried to write, or missed the cache. Its reply is then void. */
+  /**
+   * Returns whether the job was a read-only trial run of a blocking command that tried to write or
+   * missed the cache. The reply is then invalid, and the command must run again as a regular job.
+   */
   public boolean needsWriteLane() {
     return needsWriteLane;
   }
 
-  /** The change revisions of the keys that were read, if the connection tracks keys. */
+  /** Returns the change revisions of the keys that were read, if CLIENT TRACKING is enabled. */
   public Map<ByteString, Long> keysRead() {
     return keysRead;
   }
 
-  /** The new change revisions of the keys that were written, if the connection tracks keys. */
+  /**
+   * Returns the new change revisions of the keys that were written, if CLIENT TRACKING is enabled.
+   */
   public Map<ByteString, Long> keysChanged() {
     return keysChanged;
   }

@@ -2,23 +2,42 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 
-/** A connection as the lanes see it. The connection's loop sets only volatile fields. */
+/**
+ * The per-connection state of the lanes, the queues in which jobs (Redis commands or MULTI blocks)
+ * are batched and executed. The lanes may run on a different thread than the connection, so the
+ * connection's event loop writes only the volatile fields.
+ */
 public final class JobSource {
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
-  /** The number of the first refused command in the latest pipeline that had one. */
+  /**
+   * The sequence number of the first refused command in the most recent pipeline that had a
+   * refusal.
+   */
   volatile long refusedCommand;
 
-  /** Whether the results of its jobs list the keys that they read and change. */
+  /**
+   * Whether CLIENT TRACKING is enabled, so that job results list the keys that were read and
+   * changed.
+   */
   boolean tracksKeys;
 
-  /** Marks the connection's changes for CLIENT TRACKING NOLOOP; 0 = no mark. */
+  /**
+   * The ID that tags the connection's writes for CLIENT TRACKING NOLOOP, or 0 if writes are not
+   * tagged.
+   */
   long origin;
 
-  /** True for the jobs that remove expired fields, which have no client. */
+  /**
+   * Whether this source submits the background jobs that remove expired hash fields, and has no
+   * client.
+   */
   boolean isReclaimer;
 
-  /** The part of the memory for large jobs that the connection's commands take already. */
+  /**
+   * The number of bytes that the connection's commands already use of the balancer's memory budget
+   * for large commands.
+   */
   public volatile long largeInputBytes;
 
   private volatile boolean inputEnded;
@@ -29,7 +48,7 @@ public final class JobSource {
     origin = mark;
   }
 
-  /** Notes that no further command will come, so the client may have gone. */
+  /** Records that no further command will arrive, so the client may have disconnected. */
   public void endInput() {
     inputEnded = true;
   }

@@ -19,12 +19,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one run of a job has read and changed. It is kept only for a connection that tracks keys,
- * for a job that expires fields, or while notifications are asked for.
+ * Records the keys that one run of a job (a Redis command or MULTI block) reads and changes, and
+ * derives their keyspace events. The events reach a key's watchers as a <i>note</i> attached to the
+ * committed write. A trace is kept only if the connection uses CLIENT TRACKING, the job expires
+ * hash fields, or keyspace notifications are enabled.
  */
 final class JobTrace {
 
-  /** The bytes that an event counts against a batch's write limit. */
+  /** The number of bytes that each event counts against a batch's write limit. */
   private static final int EVENT_BYTES = 8;
 
   /** A key's state before the running command, and the events that the command has reported. */
@@ -35,13 +37,19 @@ final class JobTrace {
   private final Job job;
   private final Set<BatchKey> opened = new LinkedHashSet<>();
 
-  /** The version that the first reading command saw of each key; empty = the stored one. */
+  /**
+   * The uncommitted version of each key that the first reading command observed, or empty if that
+   * command observed the stored state.
+   */
   private final Map<BatchKey, Optional<BatchKey.Version>> read = new LinkedHashMap<>();
 
   private final Map<BatchKey, List<KeyEvent>> changed = new LinkedHashMap<>();
   private final Map<BatchKey, Before> ofCommand = new LinkedHashMap<>();
 
-  /** The events of the expiries that the running command has found due. They precede its own. */
+  /**
+   * The events for the hash fields that the running command found expired. These events precede the
+   * command's own events.
+   */
   private final Map<BatchKey, List<KeyEvent>> expiries = new LinkedHashMap<>();
 
   private boolean onlyReads;
@@ -53,10 +61,11 @@ final class JobTrace {
   }
 
   /**
-   * Gives client tracking the revisions that the job has read and written. A read of the batch's
-   * last write has seen the commit's revision, so that commit does not invalidate it.
+   * Stores the revisions that the job read and wrote in its result, for client tracking. A read
+   * that observed the batch's last write gets the commit's revision, so that the same commit does
+   * not invalidate it.
    */
-  @SuppressWarnings("ReferenceEquality") // each write makes a version, even an equal one
+  @SuppressWarnings("ReferenceEquality") // each write creates a distinct Version
   void fillResult() {
     if (job.source.tracksKeys) {
       job.result.keysRead = new LinkedHashMap<>();
@@ -72,7 +81,10 @@ final class JobTrace {
     }
   }
 
-  /** Called before each run of a command's handler, including repeated runs. */
+  /**
+   * Resets the per-command state. Called before each run of a command's handler, including repeated
+   * runs.
+   */
   void begin(boolean isRead) {
     onlyReads = isRead;
     ofCommand.clear();
@@ -93,7 +105,8 @@ final class JobTrace {
     Before before = ofCommand.get(key);
     if (before == null) {
       if (workspace.context.notifications.wantsNewKeys()) {
-        workspace.look(key); // also before a write that needs no read
+        // The "new" event depends on whether the key existed, even for a blind write.
+        workspace.look(key);
       }
       before = new Before(key.version, key.current() != null, new ArrayList<>(0));
       ofCommand.put(key, before);
@@ -116,7 +129,7 @@ final class JobTrace {
   }
 
   /** Records the events of a command that has succeeded. */
-  @SuppressWarnings("ReferenceEquality") // each write makes a version, even an equal one
+  @SuppressWarnings("ReferenceEquality") // each write creates a distinct Version
   void end(CommandSpec spec, List<ByteString> arguments, int database) {
     expiries.forEach(this::add);
     CommandTrait.Notifies row = spec.notifies();
@@ -139,7 +152,8 @@ final class JobTrace {
 
   private void add(BatchKey key, List<KeyEvent> events) {
     if (key.version == null) {
-      workspace.writes.change(key, key.current(), false); // only a write carries a note
+      // Add a no-op write, because only a write can carry a note.
+      workspace.writes.change(key, key.current(), false);
     }
     changed.computeIfAbsent(key, _ -> new ArrayList<>(2)).addAll(events);
     workspace.writes.grow(EVENT_BYTES * events.size());
@@ -150,7 +164,7 @@ final class JobTrace {
     List<KeyEvent> events = new ArrayList<>(2);
     Item item = key.current();
     if (item == null && !before.existed && key.isRead()) {
-      return events; // it was to be created with an expiry in the past
+      return events; // The key was never created, because its expiry was in the past.
     }
     if (item == null) {
       if (own != null && own.takesElements()) {
@@ -188,13 +202,17 @@ final class JobTrace {
     return arguments.stream().skip(3).anyMatch(word -> Arguments.is(word, "KEEPTTL"));
   }
 
-  /** Encodes what a commit tells the watchers of each key: its events, and who caused them. */
+  /**
+   * Returns the encoded note for each changed key: the key's events, and the connection that caused
+   * them.
+   */
   static Map<BatchKey, ByteString> notes(List<JobTrace> traces) {
     if (traces.isEmpty()) {
       return Map.of();
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
-    // A live export tells an expiry from a client's write by its note, which must then be complete.
+    // A live export uses the note to distinguish field expiry from client writes, so the note must
+    // then list all events.
     boolean hasExpiry =
         traces.stream().anyMatch(trace -> trace.hasExpiredFields || trace.job.source.isReclaimer);
     for (JobTrace trace : traces) {
@@ -211,12 +229,18 @@ final class JobTrace {
     return encoded;
   }
 
-  /** NOLOOP hides a connection's own writes from it, and an expiry is not one of them. */
+  /**
+   * Removes the origin from a note that reports expired fields. NOLOOP hides only a connection's
+   * own writes, which an expiry is not.
+   */
   private static ChangeNote withoutOriginIfExpired(ChangeNote note) {
     return note.events().contains(KeyEvent.HEXPIRED) ? new ChangeNote(0, note.events()) : note;
   }
 
-  /** A note names its connection only if no other connection of the batch has used the key. */
+  /**
+   * Creates an empty note. The note has an origin only if no other connection in the batch has
+   * accessed the key.
+   */
   private static ChangeNote newNote(BatchKey key, JobSource source, List<JobTrace> traces) {
     Predicate<JobTrace> ownUse = trace -> trace.job.source == source && trace.opened.contains(key);
     boolean isOwn = source.origin != 0 && traces.stream().filter(ownUse).count() == key.uses;

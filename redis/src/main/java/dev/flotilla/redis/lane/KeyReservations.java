@@ -10,16 +10,19 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A batch's reservations ({@link Claim} on the wire). Leaders keep younger batches from writing the
- * keys that an older batch has read and reserved.
+ * The key reservations of one optimistically executed batch of Redis commands ({@link Claim} is the
+ * wire name). Raft leaders keep younger batches from writing the keys that an older batch has read
+ * and reserved, so that repeated conflicts cannot starve the older batch.
  */
 final class KeyReservations {
-  /** Identifies the batch, and tells the groups its age. */
+  /** The batch's ID and start time, by which the leaders order competing batches. */
   final Claim owner;
 
   private final LaneContext context;
 
-  /** One read for each group that has reservations, with which their release is routed. */
+  /**
+   * A sample read for each Raft group that holds reservations, used to route the release request.
+   */
   private final Map<Integer, Command> groups = new TreeMap<>();
 
   KeyReservations(LaneContext context) {
@@ -28,20 +31,28 @@ final class KeyReservations {
     this.owner = Claim.newBuilder().setStart(context.wallMillis()).setOwner(id).build();
   }
 
-  /** Returns what a request must carry to reserve the keys of these reads. */
+  /**
+   * Records the groups of these reads, and returns the token that the request must carry to reserve
+   * their keys.
+   */
   Claim reserve(List<Command> reads) {
     reads.forEach(read -> groups.putIfAbsent(groupOf(read), read));
     return owner;
   }
 
-  /** A commit releases the reservations in its groups. */
+  /**
+   * Forgets the groups that took part in a commit, because the commit has released their
+   * reservations.
+   */
   void committed(List<Command> ops) {
     for (int i = 0; i < ops.size() && !groups.isEmpty(); i++) {
       groups.remove(groupOf(ops.get(i)));
     }
   }
 
-  /** Releases the rest, so that other batches need not wait for them to expire. */
+  /**
+   * Releases the remaining reservations, so that other batches need not wait for them to expire.
+   */
   void release() {
     if (!groups.isEmpty()) {
       KvRequest.Txn request = KvRequest.Txn.endClaims(List.copyOf(groups.values()), owner);

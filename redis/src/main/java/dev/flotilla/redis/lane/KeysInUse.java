@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Counts the users of keys in a fixed table of hashes, so that any event loop can tell without a
- * lock whether a key is free. A collision makes a free key look busy, which only costs speed.
+ * Tracks which keys have Redis commands in flight, in a fixed array of counters indexed by key
+ * hash. Any event loop can check without a lock whether a key is free. A hash collision makes a
+ * free key appear busy, which affects only performance.
  */
 final class KeysInUse {
   private static final int HASH_BITS = 14;

@@ -13,22 +13,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of jobs that share keys or connections. It runs one batch at a time, except after lanes
- * have merged, or a batch has split or stalled.
+ * A queue of jobs (Redis commands or MULTI blocks) that share keys or connections, and are executed
+ * in batches. A lane runs one batch at a time, except after lanes have merged, or a batch has been
+ * split or has stalled. A <i>stalled</i> batch has taken so long that the lane proceeds without it,
+ * and defers only the jobs that depend on it.
  */
 final class Lane {
-  /** Ties a key or a connection to a lane while it has jobs there. */
+  /** Binds a key or a connection to a lane for as long as it has jobs in that lane. */
   static final class Assignment {
-    /** Empty for a connection. */
+    /** The key, or empty if this is the assignment of a connection. */
     final ByteString key;
 
     @Nullable Lane lane;
     int jobs;
 
-    /** How many stalled jobs the later jobs of this key or connection must wait for. */
+    /**
+     * The number of jobs in stalled batches that later jobs of this key or connection must wait
+     * for.
+     */
     int holds;
 
-    /** Identifies the last batch that counted this key. */
+    /**
+     * A token for the last batch that counted this key, so that each batch counts the key only
+     * once.
+     */
     private @Nullable Object countedFor;
 
     Assignment(ByteString key) {
@@ -36,6 +44,10 @@ final class Lane {
     }
   }
 
+  /**
+   * The jobs that must not overtake a deferred job: only blocking commands such as BLPOP, or all
+   * jobs.
+   */
   private enum Order {
     BLOCKING_JOBS,
     ALL_JOBS
@@ -51,19 +63,21 @@ final class Lane {
   /** The jobs that {@link #take} has skipped, in order. They precede those in the queue. */
   private final List<Job> deferred = new ArrayList<>();
 
-  /** The connections and keys on which no job, or no blocking job, may pass a deferred one. */
+  /** The connections and keys on which later jobs must not overtake a deferred job. */
   private Map<Assignment, Order> ordered = Map.of();
 
   private @Nullable Lane mergedInto;
   private @Nullable Long conflictNanos;
 
-  /** The batches in flight that have not stalled. */
+  /** The number of batches in flight that have not stalled. */
   int activeBatches;
 
-  /** The queue length that the next batch waits for. */
+  /** The queue length that the next batch waits for, or 0 if the lane is not lingering. */
   private int lingersFor;
 
-  /** This lane, or the one that it was merged into. */
+  /**
+   * Returns this lane, or the lane that it has been merged into (the find operation of union-find).
+   */
   Lane current() {
     Lane current = this;
     while (current.mergedInto != null) {
@@ -75,7 +89,10 @@ final class Lane {
     return current;
   }
 
-  /** Merges two current lanes. They share no key or connection, so any job order is valid. */
+  /**
+   * Merges two lanes that have not been merged away, and returns the surviving one. The lanes share
+   * no key or connection, so their jobs may be interleaved in any order.
+   */
   Lane merge(Lane other) {
     if (other == this) {
       return this;
@@ -98,7 +115,7 @@ final class Lane {
     queue.addLast(job);
   }
 
-  /** Takes back jobs that a batch leaves to the next. */
+  /** Returns jobs that a batch did not process to the front of the queue. */
   void putBack(List<Job> jobs) {
     requeueDeferred();
     jobs.reversed().forEach(queue::addFirst);
@@ -115,7 +132,10 @@ final class Lane {
     return activeBatches == 0 && !queue.isEmpty() && queue.size() >= lingersFor;
   }
 
-  /** Delays the next batch until more jobs have come. Returns false if it is empty or full. */
+  /**
+   * Delays the next batch until the given number of additional jobs has arrived. Returns false,
+   * without a delay, if the queue is empty or already fills a batch.
+   */
   boolean linger(int moreJobs) {
     lingersFor = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
     return queue.size() < lingersFor;
@@ -125,7 +145,7 @@ final class Lane {
     lingersFor = 0;
   }
 
-  /** Removes the jobs of the next batch. The list is empty if all jobs must wait. */
+  /** Removes and returns the jobs of the next batch. The list is empty if all jobs must wait. */
   List<Job> take() {
     lingersFor = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
@@ -154,7 +174,7 @@ final class Lane {
     return jobs;
   }
 
-  /** The connection or key for which the job must wait, or null. */
+  /** Returns the connection or key that the job must wait for, or null if the job can run. */
   private @Nullable Assignment obstacleOf(Job job) {
     Assignment connection = job.source.assignment;
     if (job.suspended || connection.holds > 0 || ordered.containsKey(connection)) {
@@ -170,8 +190,9 @@ final class Lane {
   }
 
   /**
-   * Other connections may pass a deferred job, except that blocked clients keep their order, and
-   * that a job which has to wait for a second key could starve.
+   * Defers a job. Jobs of other connections may overtake it, with two exceptions: blocking commands
+   * keep their order, and a job that has to wait for a second key after the first is no longer
+   * overtaken, because it could starve.
    */
   private void defer(Job job, Assignment obstacle) {
     ordered = deferred.isEmpty() ? new LinkedHashMap<>() : ordered;
@@ -200,7 +221,10 @@ final class Lane {
     }
   }
 
-  /** Whether the lane's batches reserve the keys that they read, because of a recent conflict. */
+  /**
+   * Returns whether a recent conflict makes the lane's batches reserve the keys they read, which
+   * keeps younger batches from writing those keys.
+   */
   boolean reservesKeys(long nowNanos) {
     return conflictNanos != null && nowNanos - conflictNanos < RESERVING_NANOS;
   }

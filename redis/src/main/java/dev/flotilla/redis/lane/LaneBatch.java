@@ -17,16 +17,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Jobs that commit together, and what they occupy meanwhile: their lane, memory and reservations.
+ * A batch of jobs (Redis commands or MULTI blocks) that commit together, and the resources they
+ * occupy: their lane (the queue of jobs that share keys or connections), memory and key
+ * reservations. A batch that takes too long <i>stalls</i>: its lane proceeds without it, and the
+ * batch blocks only the later jobs of certain keys and connections.
  *
- * <p>A batch is also the retry policy of its requests. The router consults that on its own threads,
- * so the list of jobs is replaced and never changed.
+ * <p>A batch is also the retry policy of its requests. The router consults the policy from other
+ * threads, so the list of jobs is copy-on-write.
  */
 final class LaneBatch implements Persistence {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_IN_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  // Values of awaitedGroup that name no group.
+  // Special values of awaitedGroup that do not identify a Raft group.
   private static final int UNKNOWN_GROUP = 0;
   private static final int IN_DOUBT = -1;
 
@@ -40,13 +43,19 @@ final class LaneBatch implements Persistence {
   private volatile List<Job> jobs;
   private volatile boolean ended;
 
-  /** The connections that need not wait for {@link #awaitedGroup}, while others must. */
+  /**
+   * The connections whose jobs do not need {@link #awaitedGroup}, and can be split off from the
+   * jobs that do.
+   */
   private volatile Set<JobSource> unaffected = Set.of();
 
   /** The group whose leader or lock a stalled batch waits for. */
   private volatile int awaitedGroup = UNKNOWN_GROUP;
 
-  /** The connections and keys whose jobs wait for this batch; null until it stalls. */
+  /**
+   * The connections and keys whose later jobs wait for this batch, or null if the batch has not
+   * stalled.
+   */
   private @Nullable List<Lane.Assignment> held;
 
   private int heldForGroup;
@@ -85,14 +94,17 @@ final class LaneBatch implements Persistence {
     return lane().reservesKeys(context.nanoTime());
   }
 
-  /** Accounts for what the batch has read. Returns false if that exceeds the balancer's limit. */
+  /**
+   * Sets the amount of memory that the batch's reads occupy. Returns false if that exceeds the
+   * balancer's limit.
+   */
   boolean useMemory(long bytes) {
     boolean fits = context.memory.hold(memoryBytes, bytes);
     memoryBytes = bytes;
     return fits;
   }
 
-  /** Keeps the first jobs, and leaves the others to the next batch. */
+  /** Keeps the first {@code count} jobs, and returns the others to the lane for the next batch. */
   void keepOnly(int count) {
     if (count < jobs.size()) {
       lane().putBack(jobs.subList(count, jobs.size()));
@@ -107,7 +119,10 @@ final class LaneBatch implements Persistence {
     }
   }
 
-  /** Refuses cancelled jobs, and their connections' later ones. Returns false if there is none. */
+  /**
+   * Fails and removes the cancelled jobs, together with the later jobs of their connections.
+   * Returns false if no job is cancelled.
+   */
   boolean dropCancelled() {
     boolean keepsFailing = deadline.keepsFailing(context.nanoTime());
     if (!anyJob(job -> job.isCancelled(keepsFailing))) {
@@ -129,7 +144,7 @@ final class LaneBatch implements Persistence {
     return true;
   }
 
-  /** Frees all that the batch occupies, and hands over the jobs' results. */
+  /** Releases the batch's resources, and delivers the results of its jobs. */
   void end() {
     long now = context.nanoTime();
     List<Job> answered = jobs;
@@ -138,7 +153,8 @@ final class LaneBatch implements Persistence {
     setJobs(List.of());
     useMemory(0);
     reservations.release();
-    deadline.timer.enter(TimePart.QUEUED, now); // a reply may wait for earlier ones
+    // A reply may still be queued behind earlier replies.
+    deadline.timer.enter(TimePart.QUEUED, now);
 
     lane().activeBatches -= held == null ? 1 : 0;
     lanes.linger(lane(), lanes.release(answered), deadline.ageNanos(now));
@@ -159,7 +175,7 @@ final class LaneBatch implements Persistence {
 
   // ---- stalls and splits ----
 
-  /** Lets the lane go on without this batch, once the batch has taken long. */
+  /** Marks the batch as stalled once it has taken too long, so that the lane can proceed. */
   void checkForStall() {
     if (held == null ? context.nanoTime() - stallsAtNanos >= 0 : heldForGroup != awaitedGroup) {
       lane().activeBatches -= held == null ? 1 : 0;
@@ -167,7 +183,10 @@ final class LaneBatch implements Persistence {
     }
   }
 
-  /** Stalls at once, and frees what an optimistic attempt has held. */
+  /**
+   * Marks the batch as stalled immediately, and releases the memory and reservations of its
+   * optimistic attempt.
+   */
   void leaveLane() {
     useMemory(0);
     reservations.release();
@@ -178,9 +197,9 @@ final class LaneBatch implements Persistence {
   }
 
   /**
-   * A stalled batch always holds its connections, to keep their order. It holds keys only to avoid
-   * conflicts: those of the group that it waits for, or else all, and none while its commit is in
-   * doubt.
+   * Recomputes what this stalled batch blocks. Its connections are always blocked, to preserve
+   * their command order. Keys are blocked only to avoid conflicts: those in the awaited group if
+   * there are any, otherwise all, and none while the commit is in doubt.
    */
   private void updateHolds() {
     noteDelayIfFailing();
@@ -192,7 +211,7 @@ final class LaneBatch implements Persistence {
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       var inGroup = job.assignments.stream().filter(each -> context.groupOf(each.key) == group);
-      // Blocked clients stay together, to keep their order.
+      // Blocking commands stay in the same batch, to keep their order.
       if (holds.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
         others.remove(job.source);
       }
@@ -209,7 +228,10 @@ final class LaneBatch implements Persistence {
     lanes.offer(lane());
   }
 
-  /** Moves the jobs into one new batch per classifier value. Empty if all values are equal. */
+  /**
+   * Moves the jobs into one new batch per classifier value. Returns an empty list, and changes
+   * nothing, if all values are equal.
+   */
   List<LaneBatch> splitBy(Function<JobSource, Object> classifier) {
     Map<Object, List<Job>> pieces = new LinkedHashMap<>();
     for (Job job : jobs) {
@@ -232,7 +254,7 @@ final class LaneBatch implements Persistence {
     return free.isEmpty() ? List.of() : splitBy(free::contains);
   }
 
-  /** Forgets the awaited group, so that a stalled batch holds all its keys while it computes. */
+  /** Clears the awaited group, so that a stalled batch blocks all its keys while it computes. */
   void noteReadsComplete() {
     awaitedGroup = UNKNOWN_GROUP;
   }
@@ -240,8 +262,9 @@ final class LaneBatch implements Persistence {
   // ---- the retry policy ----
 
   /**
-   * A request that had no effect ends if any job is cancelled, so the others can retry without that
-   * job. A request in doubt goes on while any job needs its answer.
+   * Returns whether the router may retry. A request that had no effect is abandoned if any job is
+   * cancelled, so that the other jobs can retry without that job. A request in doubt continues as
+   * long as any job needs its response.
    */
   @Override
   public boolean mayRepeat(boolean inDoubt) {
@@ -253,8 +276,9 @@ final class LaneBatch implements Persistence {
   }
 
   /**
-   * If one job waits for the outcome, all do. After a TIMEOUT their clients would write again, and
-   * a later copy of this commit could undo that.
+   * Returns whether to keep waiting for an in-doubt commit. If one job waits, all do: after a
+   * TIMEOUT their clients would write again, and a later retry of this commit could overwrite those
+   * writes.
    */
   @Override
   public boolean awaitsOutcome() {
@@ -274,7 +298,7 @@ final class LaneBatch implements Persistence {
     awaitedGroup = IN_DOUBT;
   }
 
-  /** Whether the commit has outlasted its timeout without an outcome. */
+  /** Returns whether the commit has exceeded its timeout without a known outcome. */
   boolean wasInDoubt() {
     return awaitedGroup == IN_DOUBT;
   }

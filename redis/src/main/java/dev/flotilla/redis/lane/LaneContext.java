@@ -30,9 +30,17 @@ import java.util.function.IntSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
 
-/** The services and caches that the lanes of one balancer share. */
+/**
+ * The services and caches shared by all lanes of one balancer. A lane is a queue of jobs (Redis
+ * commands or MULTI blocks) that share keys and run as one batch. A large job exceeds the limits of
+ * an ordinary transaction. Those limits depend on the feature level, the cluster-wide version that
+ * enables new formats.
+ */
 public final class LaneContext {
-  /** The page cache's own memory. It borrows more while no large command needs that. */
+  /**
+   * The guaranteed size of the B+tree page cache. The cache also borrows the memory budget of large
+   * jobs while that is unused.
+   */
   private static final long CACHE_BYTES = 32 << 20;
 
   final KvService router;
@@ -48,11 +56,17 @@ public final class LaneContext {
   final NotificationSetting notifications;
   final RandomGenerator random;
 
-  /** Hears, on any thread, of a key and the milliseconds until it has fields to remove. */
+  /**
+   * Receives a key and the milliseconds until it has expired hash fields to remove. Any thread may
+   * call this listener.
+   */
   final ObjLongConsumer<ByteString> deadlines;
 
   final PageCache cache;
+
+  /** The read cache, which is kept current by roll calls (ReadIndex-style quorum checks). */
   final RollCalls records;
+
   final SpeculativeReads speculation;
   final KeysInUse keysInUse = new KeysInUse();
   final ReadMemory memory = new ReadMemory();
@@ -111,7 +125,8 @@ public final class LaneContext {
   }
 
   /**
-   * Tells the blocked commands and the removal of expired fields that a commit has written a key.
+   * Notifies the blocked commands and the background expiry of hash fields that a commit has
+   * written the key.
    */
   void announce(BatchKey key) {
     Item item = key.current();
@@ -122,7 +137,7 @@ public final class LaneContext {
     }
   }
 
-  /** Returns a queue that sends its writes on the given loop. */
+  /** Returns a group commit queue that sends its writes on the given event loop. */
   <T> GroupCommit<T> groupCommit(IoLoop loop, Consumer<List<T>> send) {
     return new GroupCommit<>(
         environment.router(),

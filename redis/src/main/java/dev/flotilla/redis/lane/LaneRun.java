@@ -18,9 +18,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the jobs of a batch once, in order, on an event loop or a worker thread. */
+/**
+ * One optimistic run of a batch of jobs (Redis commands or MULTI blocks) from a lane, the queue of
+ * jobs that share keys or connections. The jobs run in order, on an event loop or a worker thread,
+ * and their writes are buffered in a {@link BatchWorkspace} until the commit.
+ */
 final class LaneRun {
-  /** A run's time slice. Later jobs move to the next batch, so other lanes get the thread. */
+  /**
+   * The time slice of a run. Remaining jobs move to the next batch, so that other lanes get the
+   * thread.
+   */
   private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
@@ -28,10 +35,16 @@ final class LaneRun {
   final BatchWorkspace workspace;
   int jobsRun;
 
-  /** Whether a page did not match its collection's root, because the key changed between reads. */
+  /**
+   * Whether a B+tree page did not match its collection's root, because the key changed between
+   * reads.
+   */
   boolean sawStalePage;
 
-  /** Whether the last job that has run takes too long for its thread. */
+  /**
+   * Whether the last job exceeded the limits of its {@link ExecutionTier}, and must restart on a
+   * thread for longer work.
+   */
   boolean needsHigherTier;
 
   private final LaneContext context;
@@ -93,7 +106,8 @@ final class LaneRun {
       return limit.reply();
     }
     needsHigherTier = failure instanceof NeedsMoreTime;
-    // After a missing record, the commands work on a state that never existed, and may fail.
+    // After a record was found to be unloaded, the commands work on a state that never existed, so
+    // failures are expected.
     if (!workspace.isDiscarded() && !workspace.isInterrupted() && !needsHigherTier) {
       sawStalePage = failure instanceof StaleRead;
       if (!sawStalePage) {
@@ -104,7 +118,9 @@ final class LaneRun {
   }
 
   /**
-   * @param contended the key of the last conflict, or null
+   * Builds the transaction that commits this run.
+   *
+   * @param contended the key that caused the most recent conflict, or null
    */
   CommitPlan plan(@Nullable ByteString contended) {
     CommitPlan plan = new CommitPlan(workspace.reads, contended, messages(), notes(), makesRoom());
@@ -116,6 +132,7 @@ final class LaneRun {
     return workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
   }
 
+  /** Returns the encoded keyspace events to attach to the write of each key. */
   Map<BatchKey, ByteString> notes() {
     return JobTrace.notes(traces);
   }
@@ -124,7 +141,10 @@ final class LaneRun {
     return workspace.space.makesRoom() && context.router.layout().level() >= Levels.V0_5;
   }
 
-  /** Adds the flags for full disks and quotas to a write of a large job. */
+  /**
+   * Returns a write of a large (multi-step) transaction with the flags that exempt it from the
+   * full-disk and quota checks, where these apply.
+   */
   Command marked(Command write) {
     List<Command> ops =
         Arrays.asList(makesRoom() ? write.toBuilder().setMakesRoom(true).build() : write);

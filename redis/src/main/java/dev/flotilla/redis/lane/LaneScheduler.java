@@ -8,7 +8,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The entrance to the lanes. Queues jobs, starts batches, and notices the batches that stall. */
+/**
+ * The entry point for executing jobs (Redis commands or MULTI blocks). The scheduler adds each job
+ * to a lane (a queue of jobs that share keys or connections), starts a batch whenever a lane is
+ * ready, and detects stalled batches, which take so long that their lane should proceed without
+ * them.
+ */
 public final class LaneScheduler {
   private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
@@ -27,7 +32,10 @@ public final class LaneScheduler {
   }
 
   /**
-   * @param prerequisite if not null, this job and its connection's later jobs wait for it
+   * Queues a job.
+   *
+   * @param prerequisite a future that this job and its connection's later jobs must wait for, or
+   *     null
    */
   public void add(Job job, @Nullable CompletableFuture<?> prerequisite) {
     job.seed = context.random.nextLong();
@@ -53,7 +61,10 @@ public final class LaneScheduler {
         .resume(failure);
   }
 
-  /** Batches start in a later task, so that jobs which arrive together share one. */
+  /**
+   * Schedules the lane's next batch for a later event-loop task, so that jobs which arrive together
+   * share a batch.
+   */
   private void startSoon(Lane lane) {
     if (ready.isEmpty()) {
       context.environment.loop().execute(this::startBatches);
@@ -85,7 +96,10 @@ public final class LaneScheduler {
     return new BatchProcessor(context, committer, largeJobs, batch, this::start);
   }
 
-  /** One timer checks all batches, because few of them live long enough to need their own. */
+  /**
+   * Checks all running batches for stalls. A single timer is used, because few batches run long
+   * enough to stall.
+   */
   private void checkForStalls() {
     started.removeIf(LaneBatch::hasEnded);
     if (!started.isEmpty()) {
@@ -98,7 +112,7 @@ public final class LaneScheduler {
     return context.memory;
   }
 
-  /** Whether no job is in a lane or holds memory. */
+  /** Returns whether no job is in a lane or holds memory. */
   public boolean isIdle() {
     return lanes.isEmpty() && context.memory.isFree();
   }

@@ -10,8 +10,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns each job to the lane of its connection and its keys, and merges lanes where these differ.
- * Lanes give order and avoid conflicts; isolation comes from the checks of a commit.
+ * Assigns jobs (Redis commands or MULTI blocks) to lanes, the queues from which they run in
+ * batches. A job joins the lane of its connection and its keys, and if these are different lanes,
+ * the lanes are merged. Lanes provide ordering and avoid conflicts, but isolation comes from the
+ * validation at commit.
  */
 final class Lanes {
   private static final int MIN_CLIENTS_TO_LINGER = 4;
@@ -21,7 +23,10 @@ final class Lanes {
   private final Consumer<Lane> onReady;
   private final Map<ByteString, Lane.Assignment> keys = new HashMap<>();
 
-  /** Read-only trial runs of blocking commands have their own lanes, so they delay no push. */
+  /**
+   * The key assignments of probes (read-only trial runs of blocking commands). Probes use separate
+   * lanes, so that they do not delay pushes to their keys.
+   */
   private final Map<ByteString, Lane.Assignment> probedKeys = new HashMap<>();
 
   Lanes(LaneContext context, Consumer<Lane> onReady) {
@@ -58,7 +63,10 @@ final class Lanes {
     return current == null ? other.current() : current.merge(other.current());
   }
 
-  /** A new lane inherits its keys' conflicts, because a lane ends whenever it is empty. */
+  /**
+   * Creates a lane for the job. The lane inherits the recent conflicts of the job's keys, because a
+   * lane is discarded whenever it becomes empty.
+   */
   private Lane open(Job job) {
     Lane lane = new Lane();
     if (job.mayWrite() && context.speculation.hasConflicts()) {
@@ -73,7 +81,10 @@ final class Lanes {
     return lane;
   }
 
-  /** Takes jobs out of their lane. Returns how many clients will probably send again at once. */
+  /**
+   * Removes finished jobs from their lane. Returns the number of clients that will probably send
+   * their next command immediately.
+   */
   int release(List<Job> jobs) {
     int answeredClients = 0;
     for (Job job : jobs) {
@@ -94,8 +105,9 @@ final class Lanes {
   }
 
   /**
-   * Delays the lane's next batch until most clients of the last one have sent again. Otherwise the
-   * clients of a hot key would form two alternating halves, and pay for two commits.
+   * Delays the lane's next batch until most clients of the previous batch have sent their next
+   * command. Otherwise the clients of a hot key would form two alternating halves, and need two
+   * commits instead of one.
    */
   void linger(Lane lane, int answeredClients, long batchNanos) {
     long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);

@@ -25,7 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the writes of a large job: first all pages, then the keys, and last the Commit. */
+/**
+ * Commits a large job: a Redis command, MULTI or script that exceeds the limits of an ordinary
+ * transaction and has run under two-phase locking. The writes are sent in steps. First all B+tree
+ * pages are staged, then the keys are prepared, and finally one Commit request decides the
+ * transaction.
+ */
 final class LargeCommit {
   private final LaneContext context;
   private final LargeAttempt attempt;
@@ -34,13 +39,22 @@ final class LargeCommit {
   private final List<LargeAttempt.Write> writes = new ArrayList<>();
   private final List<LargeAttempt.StagedPage> pages = new ArrayList<>();
 
-  /** The keys whose pages are those that another key has stored, under the job's edits. */
+  /**
+   * The destination keys of collection copies. Their pages are the source key's stored pages, with
+   * the job's edits applied.
+   */
   private final Deque<BatchKey> copies = new ArrayDeque<>();
 
-  /** The Commit itself publishes to ordinary channels, so that their log is never locked. */
+  /**
+   * The writes that publish Pub/Sub messages to non-sharded channels. They are part of the Commit
+   * request, so that the key of the message log is never locked.
+   */
   private final List<Command> messages = new ArrayList<>();
 
-  /** Takes time in proportion to the job, so call it on the job's thread. */
+  /**
+   * Collects the writes of a run. The time this takes is proportional to the size of the job, so
+   * call it on the job's worker thread.
+   */
   LargeCommit(LargeAttempt attempt, LaneRun run) {
     this.context = run.workspace.context;
     this.attempt = attempt;
@@ -59,7 +73,7 @@ final class LargeCommit {
     if (op.hasCheck()) {
       return;
     }
-    // A new expiry makes the group rewrite the value.
+    // Changing the expiry makes the Raft group rewrite the value.
     long rewritten =
         CommandOperation.of(op).changesOnlyExpiry()
             ? key.leftOutBytes + Objects.requireNonNull(key.stored).value().size()
@@ -95,7 +109,9 @@ final class LargeCommit {
   }
 
   /**
-   * Subscribers need all pieces of a log's value in one log entry, which only the Commit ensures.
+   * Adds a write to a Pub/Sub message log. Subscribers need all chunks of a value that is split
+   * over several keys in one Raft log entry, which only the Commit request guarantees. Other writes
+   * are therefore limited to one chunk.
    */
   private void addMessages(Command put) {
     ByteString name = put.getPut().getKey();
@@ -117,7 +133,10 @@ final class LargeCommit {
     }
   }
 
-  /** The most that the writes add under a prefix. A key that was not read counts as new. */
+  /**
+   * Returns an upper bound on the bytes that the writes add under a key prefix. A key that was not
+   * read counts as new.
+   */
   long addedBytes(ByteString prefix) {
     return written.stream()
         .filter(
@@ -130,7 +149,10 @@ final class LargeCommit {
     return item == null ? 0 : KeyBytes.of(key.name, item.type().stored(), item.value());
   }
 
-  /** Whether the attempt must have its anchor in the slot of the messages. */
+  /**
+   * Returns whether the Commit request publishes messages, in which case the message log's slot
+   * must be the primary slot of the two-phase commit.
+   */
   boolean publishes() {
     return !messages.isEmpty();
   }
@@ -147,7 +169,10 @@ final class LargeCommit {
         .thenCompose(_ -> attempt.commit(messages));
   }
 
-  /** Streams the pages of one copy through the balancer, a step at a time. */
+  /**
+   * Streams the pages of the next copied collection through the balancer, one step at a time.
+   * Completes with false if no copy is left.
+   */
   private CompletableFuture<Boolean> copyNext() {
     BatchKey target = copies.pollFirst();
     if (target == null) {
@@ -174,7 +199,7 @@ final class LargeCommit {
         .thenApply(_ -> true);
   }
 
-  /** Tells the caches and the blocked commands of the commit. */
+  /** Updates the caches and wakes blocked commands after the commit. */
   void announce() {
     for (BatchKey key : written) {
       context.speculation.forget(key.name);

@@ -29,22 +29,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a job that has outgrown an ordinary transaction to its reply, under two-phase locking. Once
- * started, it continues even if its client disconnects: a client that always times out first could
- * otherwise never clear its backlog.
+ * Executes a job (a Redis command, MULTI or script) that exceeds the limits of an ordinary
+ * transaction, using two-phase locking. Each round locks and reads the records known to be needed
+ * and then runs the job, until a run finds no record missing. Once started, the job continues even
+ * if its client disconnects, because a client that always times out first could otherwise never
+ * clear its backlog.
  */
 final class LargeJob {
   /**
-   * A run that lacks records goes on to find more, so that one round reads them all. A MULTI or
-   * script that still lacks some after so many rounds waits for each page, and after twice as many
-   * that found few keys also for each key, which costs a log entry.
+   * The number of rounds after which a MULTI or script blocks on each missing B+tree page. Before
+   * that, a run continues past missing records to discover more of them, so that one round can read
+   * them all. After twice as many rounds that discovered few keys, the job also blocks on each
+   * missing key, which costs a Raft log entry per key.
    */
   private static final int ROUNDS_BEFORE_WAITING = 6;
 
   private static final int MANY_KEYS = 300;
   private static final int MAX_ABORTS = 3;
 
-  /** The lease doubles with each abort, so that an overloaded balancer finishes too. */
+  /**
+   * The lease on the locks of the first attempt. The lease doubles after each abort, so that even
+   * an overloaded balancer finishes.
+   */
   private static final int FIRST_LEASE_MILLIS = 5_000;
 
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -66,10 +72,11 @@ final class LargeJob {
     this.startMillis = context.wallMillis();
     this.startNanos = context.nanoTime();
     job.tier = ExecutionTier.LENGTHY;
-    job.storesNoScripts |= job.runsScript; // their list would stay locked for all clients
+    // Storing a script would keep the shared list of scripts locked for all clients.
+    job.storesNoScripts |= job.runsScript;
   }
 
-  /** Completes when the job has its result. */
+  /** Runs the job, and returns a future that completes when the job has its result. */
   CompletableFuture<?> run() {
     return Handover.repeat(context.environment.loop(), () -> new Try().start());
   }
@@ -87,8 +94,10 @@ final class LargeJob {
   }
 
   /**
-   * Groups refuse only under a quota that is full already, which a large job could pass many times
-   * over. Such a quota therefore counts as overfull for the job's next run.
+   * Marks each quota that the writes would far exceed as overfull (enforced strictly) for the job's
+   * next run, and returns whether any quota was newly marked. Raft groups reject writes only under
+   * a quota that is already full, so a single large job could otherwise exceed a quota many times
+   * over.
    */
   private boolean overfillsAnotherQuota(LargeCommit writes) {
     Map<ByteString, Fill> before = fullQuotas;
@@ -105,7 +114,7 @@ final class LargeJob {
     return !fullQuotas.equals(before);
   }
 
-  /** One attempt of the job. */
+  /** A single attempt to execute and commit the job. */
   private final class Try {
     private final long beganNanos = context.nanoTime();
     private final LargeAttempt attempt =
@@ -121,7 +130,10 @@ final class LargeJob {
     private int rounds;
     private int poorRounds;
 
-    /** Yields whether another attempt is to follow. The reply waits until the keys are free. */
+    /**
+     * Starts the attempt, and completes with whether another attempt should follow. Completion, and
+     * thus the reply, waits until the keys are unlocked.
+     */
     CompletableFuture<Boolean> start() {
       return CompletableFuture.completedFuture(true)
           .thenCompose(_ -> execute(new LockingReader(context, attempt, job)))
@@ -141,7 +153,9 @@ final class LargeJob {
       batch.deadline.timer.enter(part, context.nanoTime());
     }
 
-    /** Reads what is pending and runs the job. Yields whether it has lacked a record. */
+    /**
+     * Performs the pending reads and runs the job. Completes with whether another round is needed.
+     */
     private CompletableFuture<Boolean> round(LockingReader reader) {
       if (context.nanoTime() - beganNanos > LargeAttempt.MAX_IDLE_NANOS) {
         throw BatchWorkspace.outOfTime();
@@ -224,7 +238,9 @@ final class LargeJob {
     }
   }
 
-  /** Answers the job, in case no attempt follows, and returns whether one does. */
+  /**
+   * Sets the error reply that applies if no further attempt follows, and returns whether to retry.
+   */
   private boolean onRefusal(AttemptFailure refusal) {
     Reply error = EngineErrors.of(refusal.failed());
     job.answer(error, CommandOutcome.insteadOfRunning(error));

@@ -11,9 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the large jobs of a balancer one at a time, because each may take half of its heap. While
- * other connections hold much of that memory, a job waits briefly, and then tries with the rest. If
- * that is too little, it waits for all of it.
+ * Runs a balancer's large jobs (Redis commands, MULTIs or scripts that exceed the limits of an
+ * ordinary transaction) one at a time, because each may use half of the heap. If other connections
+ * occupy much of that memory budget, a job waits briefly and then runs with what is left. If that
+ * proves too little, the job waits for the full budget.
  */
 final class LargeJobQueue {
   private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -24,7 +25,10 @@ final class LargeJobQueue {
 
   private final LaneContext context;
 
-  /** Each holds its connection, so the connections limit their number. */
+  /**
+   * The waiting jobs. Each blocks its connection, so the number of connections bounds the length of
+   * the queue.
+   */
   private final Deque<Waiting> queue = new ArrayDeque<>();
 
   private boolean isActive;
@@ -33,12 +37,13 @@ final class LargeJobQueue {
     this.context = context;
   }
 
-  /** Takes over a batch of one job, and ends it. */
+  /** Takes over a batch that consists of one job, and ends the batch when the job has finished. */
   void add(LaneBatch batch) {
     batch.leaveLane();
     queue.addLast(new Waiting(batch, batch.jobs().getFirst(), false, context.nanoTime()));
     if (isActive) {
-      batch.deadline.noteFailure(); // a client that leaves during a long wait cancels its job
+      // Recording a failure makes a disconnect during a long wait cancel the job.
+      batch.deadline.noteFailure();
     } else {
       runNext(context.nanoTime());
     }

@@ -19,11 +19,15 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The listed keys of one database, corrected by the writes of the current run. */
+/**
+ * Lists and counts the keys of one Redis database for a running job (a command or MULTI block),
+ * with the uncommitted writes of the job's batch applied on top. If a listing has not been fetched
+ * yet, it is requested, and the current run is discarded and repeated later.
+ */
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
-  /** The objects that a reply adds to each listed name. */
+  /** The heap overhead of each listed key in a reply. */
   private static final long REPLY_OVERHEAD_BYTES = 64;
 
   private final JobAccess access;
@@ -66,7 +70,7 @@ final class ListedKeys implements DatabaseKeys {
         KeyInterval.ofPrefix(base.concat(prefix))
             .intersect(new KeyInterval(base.concat(from), null));
     List<ByteString> found = new ArrayList<>();
-    // One list is enough, unless this batch has deleted keys of it.
+    // One listing suffices, unless this batch has deleted some of the listed keys.
     for (long asked = limit; found.size() < limit && !rest.isEmpty(); asked *= 2) {
       Question question =
           new Question(access.rights.user(), base, ANY, null, 0, asked, false, rest, maxBytes());
@@ -111,7 +115,10 @@ final class ListedKeys implements DatabaseKeys {
         maxBytes());
   }
 
-  /** A large job's listing is bounded only by the memory of that job. */
+  /**
+   * Returns the size limit of a listing. A job that runs as a large (multi-step) transaction is
+   * bounded only by its own memory limit.
+   */
   private long maxBytes() {
     return view().limits().isLarge() ? Long.MAX_VALUE : ReadSet.MAX_BYTES;
   }
@@ -135,7 +142,7 @@ final class ListedKeys implements DatabaseKeys {
     return listed;
   }
 
-  /** The keys as the client names them. */
+  /** Returns the listed keys without their database prefix, adjusted for the batch's writes. */
   private List<ByteString> names(Question question, DatabaseListing.Result listed) {
     Collection<ByteString> stored = listed.keys();
     JobLimits limits = view().limits();

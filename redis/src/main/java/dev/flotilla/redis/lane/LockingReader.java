@@ -19,20 +19,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills the read set of a large job. It locks each key before it reads it, so nothing that the job
- * has read can change, and pages can be dropped and read again.
+ * Fills the read set of a large job (a Redis command, MULTI or script that exceeds the limits of an
+ * ordinary transaction) under two-phase locking. Each key is locked before it is read, so nothing
+ * that the job has read can change, and B+tree pages can be evicted and read again.
  */
 final class LockingReader {
-  /** The objects around one key: in its lane, the read set, the write buffer and the commit. */
+  /**
+   * The heap overhead per key, across the job queue, the read set, the write buffer and the commit.
+   */
   private static final int KEY_OVERHEAD_BYTES = 420;
 
+  /** The additional overhead per key if keyspace notifications or client tracking are enabled. */
   private static final int TRACED_KEY_OVERHEAD_BYTES = 256;
+
   private static final int MAX_REQUEST_KEYS = 3_000;
   private static final int MAX_REQUEST_PAGES = 1_024;
 
   final ReadSet reads;
 
-  /** Why a read of the job's thread has failed. */
+  /** The cause of a failed blocking read on the job's thread, or null. */
   @Nullable Throwable failure;
 
   private final LaneContext context;
@@ -56,7 +61,7 @@ final class LockingReader {
     reads.wantDeclaredKeys(job);
   }
 
-  /** The memory of the job's arguments, and of what it has read. */
+  /** Returns the estimated heap size of the job's arguments and of the data it has read. */
   long heapBytes() {
     return argumentBytes
         + reads.bytes()
@@ -115,7 +120,10 @@ final class LockingReader {
     await(this::read);
   }
 
-  /** Blocks the job's thread while pages are read into the cache, which alone keeps them. */
+  /**
+   * Blocks the job's thread while pages are read into the page cache. The pages are not added to
+   * the read set.
+   */
   void awaitPages(BatchKey key, List<Long> numbers) {
     Read.Builder read =
         Read.newBuilder().setKey(key.name).setAnyType(true).setOmitValue(true).addAllParts(numbers);

@@ -5,9 +5,15 @@ import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineErrors;
 
-/** Counts the memory of a MULTI's replies, which are all kept until the last is there. */
+/**
+ * Tracks and limits the memory of a MULTI's replies, which are all retained until the last command
+ * has finished.
+ */
 public final class MultiReplies {
-  /** About the largest reply of one command. */
+  /**
+   * The limit on the total size, which is roughly the size of the largest possible reply of one
+   * command.
+   */
   private static final long MAX_BYTES = 128 << 20;
 
   private static final String LIMIT =
@@ -15,7 +21,9 @@ public final class MultiReplies {
 
   static final String TOO_LARGE = "ERR " + LIMIT;
 
-  /** Replaces the oversized reply of a command that runs after the commit. */
+  /**
+   * The error that replaces an oversized reply if the command runs after the MULTI has committed.
+   */
   public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT);
 
   private long bytes;

@@ -21,13 +21,18 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Judges the jobs of one run while quotas are full, by the rule of {@link JobGrowth}. */
+/**
+ * Checks each job (Redis command or MULTI block) in one run of a batch against the storage quotas
+ * that are full, and rejects the jobs that add data according to {@link JobGrowth}. A full quota
+ * admits any job that also removes data. An <i>overfull</i> quota, which has kept growing despite
+ * these checks, does not make that exception.
+ */
 final class QuotaJudge {
   static final QuotaJudge NONE = new QuotaJudge(Map.of());
 
   private final Map<ByteString, Fill> full;
 
-  /** How many jobs each quota has refused. */
+  /** The number of jobs that each quota has rejected, by key prefix. */
   private final Map<ByteString, Integer> refused = new LinkedHashMap<>();
 
   private final Map<Integer, JobGrowth> growthByJob = new HashMap<>();
@@ -36,16 +41,15 @@ final class QuotaJudge {
     this.full = full;
   }
 
-  /**
-   * @param full the full quotas by prefix
-   */
+  /** Returns a checker for the given full quotas, which are indexed by key prefix. */
   static QuotaJudge of(Map<ByteString, Fill> full) {
     return full.isEmpty() ? NONE : new QuotaJudge(full);
   }
 
   /**
-   * Call it after each command. One that may add does not count as removing, so that a stream which
-   * XADD trims opens no way around a quota.
+   * Records what a command has removed, and must be called after each command. A command that may
+   * add data does not count as a removal, so that trimming a stream with XADD cannot bypass a
+   * quota.
    */
   void note(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (!full.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
@@ -61,7 +65,7 @@ final class QuotaJudge {
     if (version == null || !version.valueChanged()) {
       return key.stored;
     }
-    // The commit turns a TTL into a deadline. Here it only matters that the key has one.
+    // The commit converts a TTL to an expiry time. Here it matters only that the key expires.
     Item item = version.item();
     return item == null || version.ttlMillis() == 0
         ? item
@@ -69,9 +73,9 @@ final class QuotaJudge {
   }
 
   /**
-   * Call it after each job.
+   * Checks a job's writes against the quotas, and must be called after each job.
    *
-   * @throws LimitExceeded if the job is refused
+   * @throws LimitExceeded if the job is rejected
    */
   void judge(BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (full.isEmpty()) {
@@ -83,7 +87,7 @@ final class QuotaJudge {
         start,
         (key, before) -> {
           ByteString prefix = fullOver(key.name);
-          // Scripts that are stored belong to no caller.
+          // Internal keys, such as stored scripts, are not charged to the caller.
           if (prefix != null
               && RedisKeys.ALL_DATABASES.contains(key.name)
               && (!growth.removes() || full.get(prefix) == Fill.OVERFULL)) {
@@ -99,7 +103,10 @@ final class QuotaJudge {
     }
   }
 
-  /** Reads the key if this version is the stored one, and returns what the read has left out. */
+  /**
+   * Returns the size of a stored value that the read omitted, or 0 if this version has replaced the
+   * value. Requests the key if it is needed and not loaded.
+   */
   private static long unreadBytes(
       BatchWorkspace workspace, BatchKey key, BatchKey.@Nullable Version version) {
     if (version != null && version.valueChanged()) {
@@ -118,7 +125,11 @@ final class QuotaJudge {
     return null;
   }
 
-  /** Tells the groups which operations of a commit have been judged. */
+  /**
+   * Flags the operations under full quotas as already checked, so that the Raft groups accept them.
+   *
+   * @param level the feature level (the cluster-wide version that enables new formats)
+   */
   void mark(List<Command> ops, int level) {
     if (!full.isEmpty()) {
       ops.replaceAll(op -> {
@@ -131,7 +142,7 @@ final class QuotaJudge {
     }
   }
 
-  /** Call it once the run's replies are final. */
+  /** Reports the rejections to the metrics. Call this method once the run's replies are final. */
   void report(EngineEvents events) {
     refused.forEach(events::refusedForQuota);
   }

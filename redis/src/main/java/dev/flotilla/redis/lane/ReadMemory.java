@@ -1,15 +1,20 @@
 package dev.flotilla.redis.lane;
 
-/** Limits the total memory of all batches' read sets. */
+/** Limits the total memory of the read sets of all Redis command batches in a balancer. */
 public final class ReadMemory {
   public static final long MAX_BYTES = 2 * ReadSet.MAX_BYTES;
 
-  /** A batch that holds less is never refused, so that large reads do not stop small ones. */
+  /**
+   * The size up to which a batch is never rejected, so that large reads cannot block small ones.
+   */
   private static final long SMALL_BYTES = 64 << 10;
 
   private long heldBytes;
 
-  /** Updates a batch's memory use. Returns false if its growth exceeds the limit. */
+  /**
+   * Updates a batch's memory usage. Returns false if the batch has grown and the total exceeds the
+   * limit.
+   */
   public boolean hold(long before, long now) {
     heldBytes += now - before;
     return now <= Math.max(before, SMALL_BYTES) || heldBytes <= MAX_BYTES;

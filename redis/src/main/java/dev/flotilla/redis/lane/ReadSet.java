@@ -27,9 +27,15 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The completed and pending reads of one attempt of a batch. One thread uses it at a time. */
+/**
+ * The completed and pending reads of one attempt of a batch of jobs (Redis commands or MULTI
+ * blocks). A read fetches a key listing, or a key's record and some of its parts (numbered
+ * sub-records, such as the pages of a collection's B+tree). A speculative read uses a possibly
+ * stale cached record, which the commit must validate. Only one thread may use a read set at a
+ * time.
+ */
 final class ReadSet {
-  /** The values, parts and names of keys that one batch may hold. */
+  /** The maximum total size of the values, parts and listed key names of one batch. */
   static final long MAX_BYTES = 64 << 20;
 
   /** A string up to this size is prefetched with its key, even if no command needs the value. */
@@ -38,10 +44,16 @@ final class ReadSet {
   /** The prefetch limit for a script's declared keys, whose values it will probably need. */
   private static final int SCRIPT_STRING_BYTES = 16 << 10;
 
-  /** Read only to learn a group's time, which comes even with an absent key. */
+  /**
+   * A dummy key that is read only to obtain a Raft group's clock, which is reported even for an
+   * absent key.
+   */
   private static final ByteString CLOCK = ByteString.copyFromUtf8("redis/clock");
 
-  /** A large job with more keys keeps only tiny values, unless a command has asked for them. */
+  /**
+   * The number of keys above which a large (multi-step) transaction keeps only tiny values, unless
+   * a command has requested them.
+   */
   private static final int FEW_KEYS = 1_024;
 
   private static final int TINY_VALUE_BYTES = 32;
@@ -78,7 +90,10 @@ final class ReadSet {
     return nameBytes;
   }
 
-  /** Lets a DEL or an EXPIRE of many keys take memory only for their names. */
+  /**
+   * Enables dropping values that no command has requested, so that a DEL or EXPIRE of many keys
+   * needs memory only for the names.
+   */
   void dropUnwantedValues() {
     dropsUnwantedValues = true;
   }
@@ -89,7 +104,10 @@ final class ReadSet {
         && key.wantedStringBytes != Integer.MAX_VALUE;
   }
 
-  /** Forgets all pages if they exceed this size. Only those of locked keys can be read again. */
+  /**
+   * Evicts all pages if their total size exceeds the limit. Reading them again is safe only if
+   * their keys are locked.
+   */
   void dropPagesAbove(long maxBytes) {
     if (pageBytes > maxBytes) {
       keys.values().forEach(key -> key.parts = Map.of());
@@ -98,17 +116,19 @@ final class ReadSet {
     }
   }
 
-  /** The keys in the order of their first use. */
+  /** Returns the keys in the order of their first use. */
   Collection<BatchKey> keys() {
     return keys.values();
   }
 
-  /** The latest time that a group has reported; 0 = none has. */
+  /** Returns the latest time that any group has reported, or 0 if none has. */
   long clockMillis() {
     return clockMillis;
   }
 
-  /** {@link #clockMillis()} if known, or else an estimate that errs on the late side. */
+  /**
+   * Returns {@link #clockMillis()} if it is known, or else an estimate that errs on the late side.
+   */
   long roughMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
@@ -117,7 +137,10 @@ final class ReadSet {
     return bytes;
   }
 
-  /** Whether the key came from the first request, and that request read a snapshot. */
+  /**
+   * Returns whether the key was read by the first request, and that request read a consistent
+   * snapshot.
+   */
   boolean isOfSnapshot(BatchKey key) {
     return firstIsSnapshot && key.request == 1 && !key.speculative;
   }
@@ -131,7 +154,7 @@ final class ReadSet {
     }
   }
 
-  /** Requests the key with its value, however large that is. */
+  /** Requests the key with its full value, regardless of size. */
   void wantValue(BatchKey key) {
     want(key);
     key.wantedStringBytes = Integer.MAX_VALUE;
@@ -175,7 +198,10 @@ final class ReadSet {
     parts.add(part);
   }
 
-  /** Requests the time. Speculative keys are re-read, as their groups' clocks decide expiry. */
+  /**
+   * Requests the clock. Speculatively read keys are read again, because the clocks of their groups
+   * decide their expiry.
+   */
   void wantClock() {
     if (wanted.isEmpty()) {
       List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
@@ -187,7 +213,10 @@ final class ReadSet {
     }
   }
 
-  /** Asks for all that an earlier attempt has read, which this one will probably need too. */
+  /**
+   * Requests everything that an earlier attempt has read, which this attempt will probably need
+   * too.
+   */
   void wantAllOf(ReadSet earlier) {
     for (BatchKey old : earlier.keys()) {
       if (old.isRead()) {
@@ -200,8 +229,9 @@ final class ReadSet {
   }
 
   /**
-   * Serves pending reads speculatively, and returns false if it serves none. If a request is needed
-   * anyway, it serves only keys from this balancer's commits, which may still be locked.
+   * Serves pending reads speculatively, and returns whether any was served. If a request is needed
+   * anyway, only keys from this balancer's own commits are served, because those may still be
+   * locked.
    */
   boolean speculate(SpeculativeReads speculation, long nowNanos) {
     int before = wanted.size();
@@ -241,14 +271,19 @@ final class ReadSet {
     bytes += record.value().size();
   }
 
-  /** The pending keys if a cache can serve all, or null. Keys already read need only the time. */
+  /**
+   * Returns the pending keys if a single cache lookup can serve them all, and otherwise null. Keys
+   * that are already loaded need only the clock.
+   */
   @Nullable List<BatchKey> wantedRecords() {
     return wanted.size() <= Lookup.MAX_KEYS && wanted.stream().allMatch(ReadSet::needsOnlyRecord)
         ? List.copyOf(wanted)
         : null;
   }
 
-  /** Stores the cache's answer for these keys, which must cover all pending reads. */
+  /**
+   * Stores the result of a cache lookup for the given keys, which must include all pending reads.
+   */
   void accept(List<BatchKey> named, Lookup lookup, boolean snapshot) {
     requests++;
     firstIsSnapshot |= snapshot && requests == 1;
@@ -264,7 +299,10 @@ final class ReadSet {
     wanted.clear();
   }
 
-  /** Whether some keys were read speculatively, so that results are valid only after a commit. */
+  /**
+   * Returns whether any key was read speculatively, so that the results are valid only after a
+   * commit.
+   */
   boolean isSpeculative() {
     return speculative;
   }
@@ -278,7 +316,7 @@ final class ReadSet {
     return result;
   }
 
-  // ---- requests and answers ----
+  // ---- requests and responses ----
 
   DatabaseListing.@Nullable Question nextListing() {
     return wantedListings.isEmpty() ? null : wantedListings.iterator().next();
@@ -298,7 +336,10 @@ final class ReadSet {
     return !wanted.isEmpty();
   }
 
-  /** Builds as many of the pending reads as fit into one request at this cluster level. */
+  /**
+   * Builds as many of the pending reads as fit into one request at the given feature level (the
+   * cluster-wide version that enables new formats).
+   */
   List<Command> nextRequest(int level, int maxKeys, int maxParts) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
@@ -329,9 +370,10 @@ final class ReadSet {
   }
 
   /**
-   * Stores the answer to the last request. Reads that did not fit into it stay pending.
+   * Stores the response to the last request. Reads that did not fit into the response stay pending.
    *
-   * @return false if a re-read key has changed, and needs validation or had its value omitted
+   * @return false if a key that was read again has changed, and that key needs validation or had
+   *     its value omitted
    */
   boolean accept(List<CommandResult> results, boolean snapshot) {
     requests++;

@@ -3,13 +3,16 @@ package dev.flotilla.redis.lane;
 import dev.flotilla.client.routing.TimePart;
 import java.util.concurrent.TimeUnit;
 
-/** Why an attempt had no effect, although another may succeed. */
+/**
+ * The reason why an attempt to execute a batch of Redis commands had no effect and may be retried.
+ * The cause determines the maximum backoff.
+ */
 enum RetryCause {
   /** A key has changed since it was read. */
   CONFLICT(0, TimePart.LOCK),
-  /** An older batch has reserved a key. */
+  /** An older batch has reserved a key, which keeps younger batches from writing it. */
   RESERVED(8, TimePart.LOCK),
-  /** Another batch is about to commit a change of a key. */
+  /** Another batch is about to commit a write to one of the keys. */
   WRITER_AHEAD(1, TimePart.LOCK),
   /** A transaction holds a key's lock. */
   LOCKED(100, TimePart.LOCK),
@@ -19,7 +22,7 @@ enum RetryCause {
 
   final long maxBackoffNanos;
 
-  /** How the slow log counts the backoff. */
+  /** The category to which the slow log attributes the backoff time. */
   final TimePart waitsFor;
 
   RetryCause(int maxBackoffMillis, TimePart waitsFor) {

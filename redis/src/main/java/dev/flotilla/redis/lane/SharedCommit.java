@@ -18,14 +18,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * The commits of several batches that travel in one request, and that request's retry policy. They
- * are either independent writes of single keys, or parts of one transaction.
+ * A group commit: combines the commits of several batches of Redis commands into one request, and
+ * serves as that request's retry policy. The commits are either independent single-key writes, or
+ * are merged into one transaction.
  */
 final class SharedCommit implements Persistence {
   static final int MAX_OPS = 256;
   private static final int MAX_BYTES = 256 << 10;
 
-  /** One batch's commit. */
+  /** The commit of one batch, and the future for its response. */
   record Member(
       LaneBatch batch, List<Command> ops, long bytes, CompletableFuture<KvAnswer> answer) {
     Stream<ByteString> keys() {
@@ -38,13 +39,19 @@ final class SharedCommit implements Persistence {
   private final Set<ByteString> keys = new HashSet<>();
   private long bytes;
 
-  /** A transaction of several batches waits for nothing, because each batch can retry alone. */
+  /**
+   * Whether the request fails instead of waiting and retrying. This is the case for a transaction
+   * of several batches, because each batch can retry alone.
+   */
   private boolean failsFast;
 
-  /** Once a commit may have taken effect, giving up early would end in an unknown outcome. */
+  /**
+   * Whether an attempt may have taken effect. Failing fast after that would leave the outcome
+   * unknown.
+   */
   private volatile boolean wasInDoubt;
 
-  /** Sends writes of one key each, which succeed or fail independently. */
+  /** Sends single-key writes, which succeed or fail independently. */
   static void sendWrites(LaneContext context, List<Member> members) {
     SharedCommit shared = new SharedCommit();
     shared.members.addAll(members);
@@ -72,8 +79,9 @@ final class SharedCommit implements Persistence {
   }
 
   /**
-   * Whether the transaction has room for a batch. Two batches must not share a key: both writes
-   * would get the same revision, under which the first batch would cache its overwritten value.
+   * Returns whether a batch can be added to the transaction. Two batches must not share a key: both
+   * writes would get the same revision, under which the first batch would cache its overwritten
+   * value.
    */
   boolean accepts(Member member) {
     return ops.size() + member.ops.size() <= MAX_OPS
@@ -89,6 +97,8 @@ final class SharedCommit implements Persistence {
   }
 
   /**
+   * Sends the members' operations as one transaction.
+   *
    * @param onRefusal runs, on any thread, if a transaction of several batches does not commit
    */
   void sendTransaction(LaneContext context, Runnable onRefusal) {
@@ -110,7 +120,9 @@ final class SharedCommit implements Persistence {
             });
   }
 
-  /** After a bug, each batch must still end, or its connection would wait forever. */
+  /**
+   * Fails all members after an unexpected exception, so that their connections do not wait forever.
+   */
   static void fail(List<Member> members, Throwable bug) {
     members.forEach(member -> member.answer.completeExceptionally(bug));
   }
@@ -125,7 +137,8 @@ final class SharedCommit implements Persistence {
   }
 
   /**
-   * One batch's share of the answer. A refusal may be another batch's fault, so it is transient.
+   * Returns one batch's share of the response. A rejection that another batch may have caused is
+   * reported as a transient failure.
    */
   private static KvAnswer partOf(KvAnswer shared, int from, int to) {
     if (shared instanceof KvAnswer.Committed committed) {
@@ -157,7 +170,10 @@ final class SharedCommit implements Persistence {
         : !failsFast && willing == members.size();
   }
 
-  /** If one batch waits for the outcome, all do, because they commit together. */
+  /**
+   * Returns whether to keep waiting for an in-doubt commit. If one batch waits, all do, because
+   * they commit together.
+   */
   @Override
   public boolean awaitsOutcome() {
     boolean waits = members.stream().anyMatch(member -> member.batch.wantsOutcome());

@@ -4,9 +4,9 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 
 /**
- * Tells whether a run may commit on a full disk: some command makes room, and none adds data. As in
- * Redis, a script whose first write makes room may go on with any other, so that a worker can take
- * a job and note that it has.
+ * Decides whether a batch of Redis commands may commit although a disk is full, which requires that
+ * some command frees space and none adds data. As in Redis, a script whose first write frees space
+ * may continue with any other write, so that a queue worker can pop a task and record that it did.
  */
 final class SpaceNeed {
   private boolean shrinks;
@@ -14,7 +14,7 @@ final class SpaceNeed {
   private boolean scriptMayGrow;
   private boolean commandMakesRoom;
 
-  /** Call it before each command. */
+  /** Records whether a command frees space or adds data. Call this method before each command. */
   void note(CommandSpec command, boolean inScript) {
     scriptMayGrow &= inScript;
     commandMakesRoom = command.has(CommandFlag.MAKES_ROOM);
@@ -26,13 +26,19 @@ final class SpaceNeed {
     }
   }
 
-  /** Lets the running script add data from its first write on. */
+  /**
+   * Allows the running script to add data even in its first write, as the {@code allow-oom} flag
+   * requests.
+   */
   void allowScript() {
     shrinks = true;
     scriptMayGrow = true;
   }
 
-  /** Notes a write to one of the port's own keys, which adds data unless its command makes room. */
+  /**
+   * Records a write to an internal key, such as a stored script. The write counts as adding data
+   * unless its command frees space.
+   */
   void grows() {
     grows |= !commandMakesRoom;
   }

@@ -12,8 +12,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves a batch its reads by supplying possibly stale records, from the cache or from this
- * balancer's latest commits. The batch's commit must validate each record that it uses.
+ * Lets a batch of Redis commands skip its reads by supplying possibly stale records, from the read
+ * cache or from this balancer's latest commits. The records are not confirmed by a roll call (the
+ * cache's ReadIndex-style quorum check), so the batch's commit must validate each record that it
+ * uses.
  */
 final class SpeculativeReads {
   private static final int MAX_CONFLICTS = 512;
@@ -21,20 +23,23 @@ final class SpeculativeReads {
 
   private final RollCalls cache;
 
-  /** When each key was last involved in a conflict, the earliest first. */
+  /** The time of each key's most recent conflict, oldest first. */
   private final LinkedHashMap<ByteString, Long> conflicts = new LinkedHashMap<>();
 
   SpeculativeReads(RollCalls cache) {
     this.cache = cache;
   }
 
-  /** Null if uncached, contended or internal: an internal key's group would join each commit. */
+  /**
+   * Returns the cached record, or null if the key is uncached, contended or internal. Validating an
+   * internal key, such as a stored script, would add its Raft group to every commit.
+   */
   @Nullable CachedRecord of(ByteString key, long nowNanos) {
     boolean isContended = lastConflict(key, nowNanos) != null;
     return isContended || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
   }
 
-  /** The time of the key's last conflict, or null if there was no recent one. */
+  /** Returns the time of the key's last conflict, or null if there was no recent one. */
   @Nullable Long lastConflict(ByteString key, long nowNanos) {
     while (!conflicts.isEmpty() && nowNanos - conflicts.firstEntry().getValue() >= CONFLICT_NANOS) {
       conflicts.pollFirstEntry();
@@ -50,7 +55,10 @@ final class SpeculativeReads {
     return cache.isRemembered(key);
   }
 
-  /** See {@link RollCalls#latestMillis}. */
+  /**
+   * Returns an estimate of the clock of the key's group that errs on the late side, or 0 if the
+   * clock is unknown.
+   */
   long latestMillis(ByteString key) {
     return cache.latestMillis(key);
   }

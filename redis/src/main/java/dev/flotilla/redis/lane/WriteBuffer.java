@@ -17,20 +17,31 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes into the {@link BatchKey}s of one run, and undoes the writes of a command or a job. */
+/**
+ * Buffers the writes of one run of a batch in its {@link BatchKey}s, and keeps an undo log with
+ * savepoints to roll back a command or a whole job (a command or MULTI block). A write changes a
+ * key or one of its parts (numbered sub-records, such as B+tree pages). A large job, which exceeds
+ * the limits of an ordinary transaction, is bounded by its memory budget instead.
+ */
 final class WriteBuffer {
-  /** Whole pages count here, while the commit sends only their differences. */
+  /**
+   * The limit on the buffered writes. Pages count with their full size here, although the commit
+   * sends only diffs.
+   */
   private static final long MAX_BYTES = TxnLimits.MAX_REWRITTEN_BYTES;
 
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
-  /** The objects around one edited page, until a large job has staged it. */
+  /** The heap overhead of one edited page of a large job, until the page has been sent. */
   private static final int LARGE_EDIT_BYTES = 200;
 
   record Savepoint(int undos, int messages, long bytes) {}
 
   private sealed interface Undo {
-    /** The job that wrote the version which this entry restores; 0 = none. */
+    /**
+     * Returns the number of the job that wrote the version which this entry restores, or 0 if there
+     * is none.
+     */
     int job();
 
     void apply();
@@ -74,7 +85,7 @@ final class WriteBuffer {
   private long bytes;
   private boolean overflowed;
 
-  /** Limits the writes of a large job; null for all others. */
+  /** The memory budget of a large job, or null for an ordinary batch. */
   private final @Nullable LargeJobMemory memory;
 
   WriteBuffer(@Nullable LargeJobMemory memory) {
@@ -85,19 +96,19 @@ final class WriteBuffer {
     return bytes;
   }
 
-  /** Makes the writes so far final, and returns the next job's number, from 1. */
+  /** Clears the undo log, and returns the 1-based number of the next job. */
   int beginJob() {
     undos.clear();
     messagesBeforeJob = messages.size();
     return ++job;
   }
 
-  /** Whether a write was refused for the size of all writes together. */
+  /** Returns whether a write was rejected because the total size exceeded the limit. */
   boolean hasOverflowed() {
     return overflowed;
   }
 
-  /** Whether the running job has written anything. */
+  /** Returns whether the running job has written anything. */
   boolean hasWritten() {
     return !undos.isEmpty() || messages.size() > messagesBeforeJob;
   }
@@ -117,20 +128,24 @@ final class WriteBuffer {
   }
 
   /**
-   * Keeps only what is needed to undo the whole job, so that a script that writes one key again and
-   * again does not hold all its versions.
+   * Releases a savepoint. Only the entries needed to undo the whole job are kept, so that a script
+   * that writes one key repeatedly does not retain all its versions.
    */
   void release(Savepoint point) {
     for (int i = undos.size() - 1; i >= point.undos; i--) {
       if (undos.get(i).job() == job) {
-        // The job has left one undo for each key and part, so their order does not matter.
+        // Only one entry remains for each key and part, so the order of the entries does not
+        // matter.
         undos.set(i, undos.getLast());
         undos.removeLast();
       }
     }
   }
 
-  /** Visits each key that was written since the point, once, with the version that it had then. */
+  /**
+   * Visits each key written since the savepoint once, together with the key's version at the
+   * savepoint.
+   */
   void forEachChange(Savepoint point, BiConsumer<BatchKey, BatchKey.@Nullable Version> action) {
     Set<ByteString> seen = new HashSet<>();
     for (Undo undo : undos.subList(point.undos, undos.size())) {

@@ -6,17 +6,20 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.proto.kv.v1.Status;
 
-/** Ends an attempt of a large transaction. It has had no effect, unless its outcome is unknown. */
+/**
+ * Thrown to end an attempt of a large transaction, which locks its keys under a lease and commits
+ * in many steps. The attempt has had no effect, unless its outcome is unknown.
+ */
 public final class AttemptFailure extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** What the caller should do next. */
+  /** The kind of failure, which determines whether the caller should retry. */
   public enum Kind {
-    /** An older transaction holds a key. Try again until that has ended. */
+    /** An older transaction has locked a key (wait-die). Retry until that transaction has ended. */
     YIELDED,
-    /** The lease ran out, or a key changed before it was locked. Try again a few times. */
+    /** The lease expired, or a key changed before it was locked. Retry a few times. */
     ABORTED,
-    /** A group has refused a step, or has not answered for long. */
+    /** A Raft group rejected a step, or was unresponsive for too long. Do not retry. */
     REFUSED
   }
 
@@ -41,7 +44,7 @@ public final class AttemptFailure extends RuntimeException {
     return new AttemptFailure(Kind.ABORTED, "its transaction has lost its locks");
   }
 
-  /** The failure of a step that a state machine has refused permanently. */
+  /** Returns the failure for a step that a state machine has rejected permanently. */
   static AttemptFailure of(StepAnswer answer) {
     return answer.result().getStatus() != Status.STATUS_FENCED
             && KvAnswer.of(answer.group(), answer.term(), answer.result()) instanceof Failed failed

@@ -34,26 +34,39 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of a large transaction. Call {@link #begin} first and {@link #release} last, and each
- * other method when the one before has completed. Futures complete on the engine loop, and fail
- * with {@link AttemptFailure}.
+ * The coordinator of one attempt of a transaction that is too large for one Raft log entry, using
+ * two-phase locking and two-phase commit. Each locked key has an <i>intent</i> (a stored lock that
+ * later also carries the key's write), and the attempt's intents in one slot share a numbered
+ * <i>header</i>. The header in the primary slot ("anchor" is the wire name) holds the lease and the
+ * commit decision.
+ *
+ * <p>Call {@link #begin} first and {@link #release} last, and call each method only after the
+ * previous one has completed. The futures complete on the Redis engine's event loop, and fail with
+ * {@link AttemptFailure}.
  */
 public final class LargeAttempt {
 
   private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * A job that waits for a lock keeps its other keys, and delays its balancer's other large jobs.
+   * The maximum time to wait for a lock. A waiting transaction keeps its other locks, and delays
+   * the balancer's other large transactions.
    */
   public static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** An attempt that computes for longer gives up its locks. */
+  /** The maximum time that an attempt may compute without progress before it gives up its locks. */
   public static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** An operation that is built only when its step is sent, because there may be a million. */
+  /**
+   * A write whose operation is built only when it is sent, because a transaction may have a million
+   * writes.
+   */
   public record Write(ByteString key, long bytes, Supplier<Command> op) {}
 
-  /** One page of a collection; empty = deleted. The template is a Put that names the key. */
+  /**
+   * A new version of one page of a collection's B+tree. Empty content deletes the page. The
+   * template is a Put that identifies the key.
+   */
   public record StagedPage(Command template, long number, ByteString content) {}
 
   private final KvService router;
@@ -63,7 +76,10 @@ public final class LargeAttempt {
   private final long startMillis;
   private final int leaseMillis;
 
-  /** The number of its header in each slot where it may have one; 0 = not known. */
+  /**
+   * The header number for each slot in which this attempt may have a header, or 0 where the number
+   * is unknown.
+   */
   private final Map<Integer, Long> headers = new TreeMap<>();
 
   private @Nullable AttemptFailure lost;
@@ -73,7 +89,10 @@ public final class LargeAttempt {
   private boolean hasCommitted;
 
   /**
-   * @param startMillis when the transaction's first attempt began
+   * Creates an attempt.
+   *
+   * @param stepRecords the maximum number of records in one request
+   * @param startMillis the start time of the transaction's first attempt
    */
   public LargeAttempt(
       KvService router,
@@ -105,7 +124,10 @@ public final class LargeAttempt {
     return lease(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
   }
 
-  /** Succeeds only if the attempt has held all its locks until now. */
+  /**
+   * Renews the lease, which succeeds only if the attempt has held all its locks without
+   * interruption.
+   */
   public CompletableFuture<?> confirm() {
     return lease(LargeStep.Kind.KIND_RENEW);
   }
@@ -141,7 +163,10 @@ public final class LargeAttempt {
         });
   }
 
-  /** A header with a new number shows that the old one is gone, with its intents. */
+  /**
+   * Records the header numbers in a result. A changed number means that the old header and its
+   * intents are gone, which fails the attempt.
+   */
   private void noteHeaders(CommandResult result) {
     for (SlotLock header : result.getLocksList()) {
       long first =
@@ -172,7 +197,7 @@ public final class LargeAttempt {
     }
   }
 
-  /** A delivery whose successful steps count as progress. */
+  /** A sequence of requests in which each successful one counts as progress of the attempt. */
   private abstract class Steps<T> extends StepDelivery<T> {
     Steps() {
       super(router, environment, stepRecords);
@@ -259,7 +284,10 @@ public final class LargeAttempt {
     }.send(keys);
   }
 
-  /** Like a loose read: where an answer is full, a result lacks its value or some of its parts. */
+  /**
+   * Reads keys in a single round, without taking a snapshot ("loose" on the wire). If a response
+   * reaches its size limit, a result may lack its value or some of its pages.
+   */
   public CompletableFuture<List<CommandResult>> read(List<Command> reads) {
     CommandResult[] results = new CommandResult[reads.size()];
     return new Steps<Integer>() {
@@ -285,7 +313,10 @@ public final class LargeAttempt {
     }.send(IntStream.range(0, reads.size()).boxed().toList()).thenApply(_ -> List.of(results));
   }
 
-  /** The next stored pages of a locked key; none after the last. */
+  /**
+   * Reads the next stored pages of a locked key, starting at page number {@code from}. The list is
+   * empty after the last page.
+   */
   public CompletableFuture<List<StoredPart>> scanPages(ByteString key, long from) {
     ScanParts.Builder scan = ScanParts.newBuilder().setKey(key).setFrom(from).setLimit(stepRecords);
     int slot = Slots.of(key);
@@ -294,7 +325,10 @@ public final class LargeAttempt {
         .thenApply(CommandResult::getPartsList);
   }
 
-  /** An attempt must stage each page only once, because a late copy would undo the second time. */
+  /**
+   * Stores new pages under the intents of their keys. An attempt must stage each page only once,
+   * because a delayed duplicate of the first request would overwrite the second version.
+   */
   public CompletableFuture<?> stage(List<StagedPage> pages) {
     return new Steps<StagedPage>() {
       @Override
@@ -346,7 +380,9 @@ public final class LargeAttempt {
   }
 
   /**
-   * @param ops writes in the anchor's slot that need no lock
+   * Commits the transaction in the primary slot.
+   *
+   * @param ops additional writes in the primary slot that need no lock
    */
   public CompletableFuture<?> commit(List<Command> ops) {
     Commit.Builder commit =
@@ -356,7 +392,8 @@ public final class LargeAttempt {
             .setKeep(Keep.KEEP_OUTCOME)
             .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
             .addAllLocks(locks(true));
-    // A session of its own answers a repetition, even after the resolver has deleted the decision.
+    // A dedicated client session deduplicates retries of the Commit, even after the nodes' lock
+    // resolver has deleted the decision record.
     Command.Builder command =
         Command.newBuilder()
             .setCommit(commit)
@@ -387,8 +424,9 @@ public final class LargeAttempt {
   }
 
   /**
-   * Applies or drops the intents. It never fails: the resolver ends what remains, and all of an
-   * attempt whose Commit is in doubt.
+   * Applies the intents after a commit, and otherwise discards them. The future never fails: the
+   * nodes' background lock resolver cleans up whatever remains, including all intents of an attempt
+   * whose Commit is in doubt.
    */
   public CompletableFuture<?> release() {
     isEnding = true;

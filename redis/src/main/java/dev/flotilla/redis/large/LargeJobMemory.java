@@ -6,11 +6,12 @@ import dev.flotilla.redis.view.RedisLimit;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates the heap that one run of a large job holds, and refuses the job before it takes more
- * than its share. The thread that runs the job uses it.
+ * Estimates the heap usage of one run of a large job (a Redis command, MULTI or script that exceeds
+ * the limits of an ordinary transaction), and fails the job before it exceeds its budget. An
+ * instance is confined to the thread that runs the job.
  */
 public final class LargeJobMemory implements JobLimits {
-  /** The objects around one element while a command collects it and builds its reply. */
+  /** The heap overhead per element while a command collects elements and builds its reply. */
   private static final int ELEMENT_OVERHEAD_BYTES = 112;
 
   private final long maxBytes;
@@ -18,12 +19,14 @@ public final class LargeJobMemory implements JobLimits {
   private long scriptBytes;
   private long replyBytes;
 
-  // The memory that the running command holds.
+  // The following two fields count the memory of the running command.
   private long elementBytes;
   private long pageBytes;
 
   /**
-   * @param jobBytes the memory of the job's arguments, reads and buffered writes
+   * Creates a budget of {@code maxBytes}.
+   *
+   * @param jobBytes supplies the heap size of the job's arguments, reads and buffered writes
    */
   public LargeJobMemory(long maxBytes, LongSupplier jobBytes) {
     this.maxBytes = maxBytes;
@@ -50,7 +53,7 @@ public final class LargeJobMemory implements JobLimits {
     requireWritable(0);
   }
 
-  /** Releases what the last command has held. */
+  /** Releases the memory that was counted for the command that has just finished. */
   public void endCommand() {
     elementBytes = 0;
     pageBytes = 0;

@@ -8,32 +8,45 @@ import java.util.Map;
 import java.util.SequencedMap;
 
 /**
- * Value prediction for one run of a large script. A loop over jobs often fails on the first key
- * that is not read yet, and would then lock its keys one by one. With the reply that the same
- * command gave for an earlier key, it goes on and names many. Such a run is always discarded, so a
- * wrong prediction only locks keys in vain.
+ * Value prediction for one run of a script that executes under two-phase locking. A run that needs
+ * unread keys is discarded, and repeated after those keys are locked and read. A script that loops
+ * over many keys often fails at the first unread one, so its keys would be locked one per run.
+ * Given the reply that the same command produced for an earlier key, the script continues and
+ * reveals many keys instead.
+ *
+ * <p>A run with predicted replies is always discarded, so a misprediction only locks keys
+ * unnecessarily.
  */
 public final class ReplyPredictor {
   private static final int MAX_CALLS = 64;
 
-  /** Larger replies are not kept, because no limit counts their memory. */
+  /**
+   * The size above which a reply is not remembered, because this memory does not count against any
+   * limit.
+   */
   private static final int MAX_BYTES = 64 << 10;
 
   private static final int FIRST_PREDICTIONS = 1_000;
 
   /**
-   * @param field the argument after the key
+   * The signature by which replies are remembered.
+   *
+   * @param field the argument that follows the key
    */
   private record Call(String command, ByteString field) {}
 
-  /** In the order of their last use, so that fields which never repeat push out only each other. */
+  /**
+   * The latest reply for each call, in LRU order, so that fields which never repeat evict only each
+   * other.
+   */
   private final SequencedMap<Call, Reply> lastReplies = new LinkedHashMap<>(16, 0.75f, true);
 
   private final Map<String, Reply> byCommand = new LinkedHashMap<>();
   private int predictionsLeft;
 
   /**
-   * The predictions grow with the keys that are read, because a loop may end only on a real reply.
+   * Creates a predictor. The number of predictions is limited, because a loop may terminate only on
+   * a real reply, and the limit grows with the number of keys already read.
    */
   public ReplyPredictor(int keysRead) {
     predictionsLeft = FIRST_PREDICTIONS + 2 * keysRead;
@@ -44,7 +57,9 @@ public final class ReplyPredictor {
   }
 
   /**
-   * @param bytes what the command has read and written
+   * Remembers the real reply of a command.
+   *
+   * @param bytes the number of bytes that the command read and wrote
    */
   public void learn(String command, List<ByteString> arguments, Reply reply, long bytes) {
     if (bytes <= MAX_BYTES) {
@@ -57,7 +72,10 @@ public final class ReplyPredictor {
   }
 
   /**
-   * @param asIfAbsent the reply that the command has given without its key
+   * Returns the predicted reply of a command whose key has not been read.
+   *
+   * @param asIfAbsent the reply that the command produced by treating the key as absent, used as
+   *     the fallback
    */
   public Reply predict(String command, List<ByteString> arguments, Reply asIfAbsent) {
     Reply ofAnyField = byCommand.getOrDefault(command, asIfAbsent);

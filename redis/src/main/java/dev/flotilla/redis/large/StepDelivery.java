@@ -24,12 +24,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings items to the owners of their slots, in steps that may be repeated. Each group gets one
- * step at a time, so that other clients' commands pass in between. What a group cannot take now is
- * divided anew after a pause, which follows failovers and moves.
+ * Sends the items of a large transaction, such as locks or writes, to the Raft groups that own
+ * their slots, in steps (idempotent requests of bounded size). Each group receives one step at a
+ * time, so that other clients' commands can run in between. Items that a group cannot accept are
+ * partitioned again after a backoff, so that the delivery follows failovers and slot migrations.
  */
 abstract class StepDelivery<T> {
-  /** A delivery fails when a group has taken no step for so long. */
+  /** The time without a successful step after which the delivery fails. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -44,7 +45,7 @@ abstract class StepDelivery<T> {
   private long pauseNanos = MIN_PAUSE_NANOS;
   private long answeredNanos;
 
-  /** Whether some step may have taken effect, or still may, without its answer being known. */
+  /** Whether some step with an unknown outcome may have taken effect, or still may. */
   boolean inDoubt;
 
   StepDelivery(KvService router, EngineEnvironment environment, int stepRecords) {
@@ -55,15 +56,18 @@ abstract class StepDelivery<T> {
 
   abstract int slotOf(T item);
 
-  /** The bytes that the item makes a group write. */
+  /** Returns the number of bytes that a group writes for the item. */
   long bytesOf(T item) {
     return 0;
   }
 
-  /** May throw {@link AttemptFailure}, as may {@link #accept}. */
+  /**
+   * Builds the request for some items. This method and {@link #accept} may throw {@link
+   * AttemptFailure}.
+   */
   abstract StepRequest step(List<T> items, int slot);
 
-  /** Takes the result of a step, and returns how many items, from the first on, are dealt with. */
+  /** Processes the result of a step, and returns how many of the leading items are done. */
   int accept(List<T> items, CommandResult result) {
     return items.size();
   }
@@ -89,7 +93,10 @@ abstract class StepDelivery<T> {
     }
   }
 
-  /** Orders the items by slot, so that a step changes few headers. */
+  /**
+   * Partitions the items by group and starts sending. The items are sorted by slot, so that each
+   * step updates few of the per-slot lock records.
+   */
   private void divide(List<T> items) {
     Map<Integer, List<T>> bySlot = new TreeMap<>();
     items.forEach(item -> bySlot.computeIfAbsent(slotOf(item), _ -> new ArrayList<>()).add(item));
@@ -138,8 +145,8 @@ abstract class StepDelivery<T> {
   }
 
   /**
-   * A step is answered before the followers have applied it. Without a pause they would fall
-   * behind, and delay the groups that their nodes lead.
+   * Returns the pause after a heavy step. The leader responds before the followers have applied the
+   * step, so without a pause they would fall behind, and delay the groups that their nodes lead.
    */
   private long pauseAfter(long stepNanos) {
     return Math.clamp(stepNanos / 2 - router.distanceNanos(), 0, MAX_PAUSE_NANOS);
@@ -160,7 +167,10 @@ abstract class StepDelivery<T> {
     }
   }
 
-  /** Null if the step has succeeded. Throws unless a repetition may. */
+  /**
+   * Returns null if the step succeeded, or the failure if a retry may succeed. Throws if the
+   * failure is permanent.
+   */
   private static @Nullable Failed obstacleIn(GroupAnswer answer) {
     if (answer instanceof StepAnswer step) {
       RetryReason reason = step.obstacle();

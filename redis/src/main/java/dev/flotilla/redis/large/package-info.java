@@ -1,7 +1,8 @@
 /**
- * The coordinator of large transactions, which use two-phase locking and a two-phase commit in many
- * steps. The package {@code dev.flotilla.kv.intent} describes the protocol. An attempt is confined
- * to the engine loop, and knows nothing of Redis's commands.
+ * Two-phase locking followed by a two-phase commit: the coordinator of transactions that are too
+ * large for one Raft log entry, and are therefore sent in many steps. The package {@code
+ * dev.flotilla.kv.intent} describes the protocol. A transaction attempt is confined to the Redis
+ * engine's event loop, and is independent of the Redis commands that it carries out.
  */
 @NullMarked
 package dev.flotilla.redis.large;

@@ -23,7 +23,10 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
-/** The family of lists, and those of its commands that push or use positions. */
+/**
+ * Registers the Redis list commands, and implements those that push elements or access them by
+ * index.
+ */
 public final class ListCommands {
   private ListCommands() {}
 
@@ -154,7 +157,10 @@ public final class ListCommands {
     return Reply.OK;
   }
 
-  /** Negative if the list has no such element. */
+  /**
+   * Resolves an index argument, which may count from the end. Returns a negative number if the
+   * index is out of range.
+   */
   private static long position(TreeList list, ByteString argument) {
     long index = Arguments.integer(argument);
     if (index < 0) {

@@ -25,7 +25,10 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that take elements from an end of a list, and their blocking forms. */
+/**
+ * Implements the Redis commands that pop or move elements from an end of a list, and their blocking
+ * variants.
+ */
 final class ListPops {
   private static final String LEFT = "LEFT";
   private static final String RIGHT = "RIGHT";
@@ -195,7 +198,8 @@ final class ListPops {
     boolean rotates = arguments.get(1).equals(arguments.get(2));
     TreeList destination = rotates ? source : TreeList.open(context, arguments.get(2));
     ByteString element = poll(source, ends.fromEnd);
-    // Without the element the run is discarded, but it still finds the destination's pages.
+    // A null element means that its page is not loaded yet, so the command will run again. Adding a
+    // dummy element still requests the destination's pages for that run.
     ListCommands.add(destination, element == null ? ByteString.EMPTY : element, ends.toEnd);
     source.save();
     if (!rotates && element != null) {

@@ -23,7 +23,10 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands that look for an element, and so read a list up to their last match. */
+/**
+ * Implements LINSERT, LREM and LPOS, which search for an element by value and therefore read a list
+ * up to their last match.
+ */
 final class ListSearches {
   private static final long ALL = Long.MAX_VALUE;
 
@@ -87,7 +90,7 @@ final class ListSearches {
     return Reply.integer(found.size());
   }
 
-  /** Removes each run of neighbours at once. */
+  /** Removes the given positions, with one range removal for each run of consecutive positions. */
   private static void removeAll(TreeList list, List<Long> descending) {
     int next = 0;
     while (next < descending.size()) {
@@ -149,7 +152,10 @@ final class ListSearches {
       this.wanted = wanted;
     }
 
-    /** The positions of the matches among so many elements, in the order of the search. */
+    /**
+     * Searches at most {@code compared} elements, and returns the positions of the matches in
+     * search order.
+     */
     List<Long> in(TreeList list, long compared, boolean backwards) {
       IndexRange range = new IndexRange(0, list.size()).take(compared, backwards);
       list.find(element, range.from(), range.to(), backwards, this::onMatch);

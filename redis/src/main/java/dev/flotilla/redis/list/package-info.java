@@ -1,4 +1,4 @@
-/** The commands of lists. */
+/** The Redis list commands, including the blocking pops. */
 @NullMarked
 package dev.flotilla.redis.list;
 

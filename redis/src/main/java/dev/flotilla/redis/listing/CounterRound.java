@@ -19,11 +19,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Reads the key counters of all groups under one slot table, so that a moving slot counts once.
- * Each group answers at its own instant. Thread-safe.
+ * Reads the key counters of all Raft groups in one scatter-gather round. All responses must belong
+ * to the same epoch (version) of the slot table, so that a migrating slot is counted exactly once.
+ * The result is not a snapshot, because each group responds at a different instant. This class is
+ * thread-safe.
  */
 final class CounterRound implements EpochRound.Question<KvAnswer> {
-  /** Leaves a group time for its clients between the steps of a scan. */
+  /**
+   * The minimum pause between two requests to a group, which leaves time for clients while the
+   * group scans its keys to count them.
+   */
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -42,13 +47,15 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
     this.startNanos = environment.ticker().nanoTime();
   }
 
+  /** Returns whether the feature level (the cluster-wide format version) includes key counters. */
   static boolean isSupported(KvService router) {
     return router.layout().level() >= QueryOperation.COUNT.level();
   }
 
   /**
-   * The result's answers are {@link KvAnswer.Counted}. Its failure is a {@link KvAnswer.Failed}, or
-   * the answer of a group whose counters cannot be used now.
+   * Starts a round. The result's responses are of type {@link KvAnswer.Counted}. A failure is
+   * either a {@link KvAnswer.Failed}, or the response of a group whose counters are currently
+   * unusable.
    */
   static CompletableFuture<EpochRound.Result<KvAnswer>> run(
       KvService router, RouterEnvironment environment, CountKeyspace query) {
@@ -56,7 +63,7 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
     return EpochRound.start(router::layout, environment.timer(), round).result();
   }
 
-  /** The counts of all groups, with one element for each database of each group. */
+  /** Returns the counts of all groups, with one element for each database of each group. */
   static Stream<DatabaseCount> countsOf(EpochRound.Result<KvAnswer> result) {
     return result.answers().values().stream()
         .flatMap(answer -> ((KvAnswer.Counted) answer).count().getDatabasesList().stream());
@@ -99,15 +106,19 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
     return KvAnswer.Failed.notApplied(group, 0, reason.code(), reason.message());
   }
 
-  /** Asks one group until its scan is complete and the locks of its first answer have ended. */
+  /**
+   * Polls one group until its scan is complete, and the locks that existed at its first response
+   * are released.
+   */
   private final class GroupPoll {
     final CompletableFuture<KvAnswer> result = new CompletableFuture<>();
     private final int group;
     private long epoch = -1;
 
     /**
-     * The transactions of later locks had not committed when the round began. Waiting for them too
-     * would starve the round under constant writes.
+     * The creation time of the newest lock to wait for. The transactions of later locks had not
+     * committed when the round began, and waiting for them too would starve the round under
+     * constant writes.
      */
     private long awaitsLocksUntilMillis;
 
@@ -133,7 +144,8 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
       }
       KeyspaceCount count = counted.count();
       if (counted.epoch() != epoch) {
-        // A move may have brought older locks, with the times of another group's clock.
+        // A slot migration may have brought in older locks, with timestamps from another group's
+        // clock.
         epoch = counted.epoch();
         awaitsLocksUntilMillis = count.getAppliedMillis();
       }
@@ -146,7 +158,10 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
       }
     }
 
-    /** A long scan or lock must end the round before its timeout, which would hide the cause. */
+    /**
+     * Returns whether to keep polling. A long scan or lock must end the round before the timeout
+     * does, because a timeout would hide the cause.
+     */
     private boolean hasTime() {
       return elapsedNanos() < options.timeoutNanos() / 2;
     }

@@ -33,30 +33,41 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, counts and deletes the keys of a database, but not at one instant. */
+/**
+ * Lists, counts and deletes the keys of a Redis database across all Raft groups, for commands such
+ * as SCAN, KEYS, DBSIZE and FLUSHDB. These operations proceed page by page, and are not atomic.
+ */
 public final class DatabaseListing {
   private static final int PAGE_KEYS = 1000;
   private static final ByteString ANY = ByteString.copyFromUtf8("*");
 
-  /** Roughly what a listed key takes beside its name. */
+  /** The approximate heap overhead of a listed key, in addition to its name. */
   private static final int KEY_BYTES = 64;
 
-  /** DBSIZE asks this often while groups count their expired keys, and then lists the keys. */
+  /**
+   * The maximum number of times that DBSIZE polls while groups are still counting their expired
+   * keys. After that, it falls back to listing the keys.
+   */
   private static final int MAX_COUNT_STEPS = 10_000;
 
   /**
-   * SCAN skips expired keys for this long, and then returns a cursor. Each may cost a disk read.
+   * The maximum time that SCAN spends skipping expired keys before it returns a cursor. Each
+   * skipped key may cost a disk read.
    */
   private static final long SKIP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * @param user whose limit a new cursor counts against
-   * @param type the name of the only type to list; null = all
-   * @param cursor where to begin; 0 = at the first key
-   * @param limit how many keys to look at
-   * @param countOnly the names are not needed
-   * @param within the only stored keys to look at, in which case no cursor is stored; null = all
-   * @param maxBytes the memory at which the listing is given up as too large
+   * The parameters of a listing.
+   *
+   * @param user the user against whose limit a new cursor counts
+   * @param prefix the key prefix of the database
+   * @param type the name of the only type to list, or null for all types
+   * @param cursor the cursor to resume from, or 0 to start at the first key
+   * @param limit the maximum number of keys to examine
+   * @param countOnly whether only the number of matches is needed
+   * @param within the range of stored keys to examine, in which case no cursor is stored, or null
+   *     for all keys
+   * @param maxBytes the memory usage at which the listing fails as too large
    */
   public record Question(
       String user,
@@ -69,14 +80,17 @@ public final class DatabaseListing {
       @Nullable KeyInterval within,
       long maxBytes) {
 
-    /** The stored keys that begin as every match does. */
+    /** Returns the range of stored keys that begin with the pattern's literal prefix. */
     public KeyInterval range() {
       ByteString start = prefix.concat(Glob.of(pattern).literalPrefix());
       return KeyInterval.ofPrefix(
           start.substring(0, Math.min(start.size(), RedisKeys.MAX_KEY_BYTES)));
     }
 
-    /** Whether the answer is the size of a whole database, which the groups' counters have. */
+    /**
+     * Returns whether the query asks for the size of a whole database, which the groups' key
+     * counters provide.
+     */
     private boolean isDatabaseSize() {
       return countOnly
           && pattern.equals(ANY)
@@ -96,7 +110,7 @@ public final class DatabaseListing {
     }
   }
 
-  /** The answer to a question. It is complete when its future is. */
+  /** The result of a listing, which is fully populated once its future completes. */
   public static final class Result {
     private final List<ByteString> keys = new ArrayList<>();
     private long count;
@@ -113,7 +127,7 @@ public final class DatabaseListing {
       this.covered = covered;
     }
 
-    /** The stored names of the matches. */
+    /** Returns the matching keys, with their database prefix. */
     public List<ByteString> keys() {
       return keys;
     }
@@ -122,17 +136,17 @@ public final class DatabaseListing {
       return count;
     }
 
-    /** Whether the key is among those that were looked at. */
+    /** Returns whether the key is within the examined range. */
     public boolean covers(ByteString key) {
       return covered.contains(key);
     }
 
-    /** Where the keys end that were looked at. */
+    /** Returns the end of the examined range. */
     public @Nullable ByteString end() {
       return covered.end();
     }
 
-    /** 0 = there are no further keys. */
+    /** Returns the cursor for the next page, or 0 if there are no further keys. */
     public long cursor() {
       return cursor;
     }
@@ -141,17 +155,22 @@ public final class DatabaseListing {
       return error;
     }
 
-    /** The request behind the error, if another try may succeed. */
+    /** Returns the failure that caused the error if a retry may succeed, and otherwise null. */
     public @Nullable Failed passingFailure() {
       return failure;
     }
 
-    /** Whether it was given up, because the balancer has no memory for it now. */
+    /**
+     * Returns whether the listing was abandoned because the balancer currently has too little
+     * memory.
+     */
     public boolean lacksMemory() {
       return lacksMemory;
     }
 
-    /** Whether the listing was given up at the question's {@code maxBytes}. */
+    /**
+     * Returns whether the listing was abandoned because it exceeded the query's {@code maxBytes}.
+     */
     public boolean isTooLarge() {
       return isTooLarge;
     }
@@ -178,7 +197,10 @@ public final class DatabaseListing {
   }
 
   /**
-   * @param mayHold is asked on the loop after each page, with the bytes of the list so far
+   * Runs a listing.
+   *
+   * @param mayHold called on the event loop after each page with the size of the result so far;
+   *     returns false to abandon the listing
    */
   public CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
     Lister lister = new Lister(question, mayHold);
@@ -192,7 +214,10 @@ public final class DatabaseListing {
     return lister.done;
   }
 
-  /** Not a chain of futures, which would grow with the number of pages. */
+  /**
+   * Continues on the event loop when a step completes. Callbacks are used because a chain of
+   * futures would grow with the number of pages.
+   */
   private <T> void then(CompletableFuture<T> step, CompletableFuture<?> whole, Consumer<T> next) {
     var unused =
         Handover.toLoop(step, loop)
@@ -244,7 +269,7 @@ public final class DatabaseListing {
           && ++countSteps < MAX_COUNT_STEPS) {
         readCounters();
       } else {
-        readPage(result.covered); // a group's counters cannot be used now
+        readPage(result.covered); // A group's counters are currently unusable, so count by listing.
       }
     }
 
@@ -273,7 +298,8 @@ public final class DatabaseListing {
             if (answer instanceof KvAnswer.Keys page) {
               locks.noteProgress();
               boolean late = environment.ticker().nanoTime() - startNanos >= skipNanos;
-              // A filtered or late page counts as full, so that one call of SCAN does bounded work.
+              // A page counts as full if it was filtered or the time limit has passed, so that one
+              // call of SCAN does bounded work.
               result.examined += infix.isEmpty() && !late ? page.keys().size() : keys;
               onPage(page);
             } else {
@@ -343,7 +369,10 @@ public final class DatabaseListing {
     }
   }
 
-  /** Deletes the keys that exist throughout, and gives the reply. */
+  /**
+   * Deletes all keys in the ranges that exist for the whole duration of the call, and completes
+   * with the reply for the client.
+   */
   public CompletableFuture<Reply> delete(List<KeyInterval> ranges) {
     Flush flush = new Flush(ranges.iterator());
     flush.continueAfter(new RangeDelete.Progress(0, null));

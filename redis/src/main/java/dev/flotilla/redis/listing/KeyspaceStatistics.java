@@ -15,25 +15,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last known key counts of all databases, for INFO. They are read on demand, so that idle
- * groups stay idle. Thread-safe.
+ * Caches the key counts of all Redis databases for INFO. The counts are refreshed only on demand,
+ * by a round of requests to all Raft groups, so that idle groups stay idle. This class is
+ * thread-safe.
  */
 public final class KeyspaceStatistics {
-  /** Some libraries wait for INFO at each connection, so an outage must not delay it for long. */
+  /**
+   * The maximum time to wait for a refresh. Some client libraries send INFO on every new
+   * connection, so an outage must not delay the reply for long.
+   */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final KvService router;
   private final RouterEnvironment environment;
 
   /**
-   * The highest count that each group has reported. The sum never falls, although groups are
-   * removed and their replicas may have begun to count at different times.
+   * The highest number of expired keys that each group has reported. Keeping the maximum makes the
+   * sum monotonic, although groups can be removed and their replicas may have started counting at
+   * different times.
    */
   private final Map<Integer, Long> expiredByGroup = new TreeMap<>();
 
   private List<DatabaseCount> databases = List.of();
 
-  /** What callers wait for while a round runs; otherwise null. */
+  /** The future of the refresh in progress, or null if there is none. */
   private @Nullable CompletableFuture<Void> refreshing;
 
   public KeyspaceStatistics(KvService router, RouterEnvironment environment) {
@@ -41,7 +46,7 @@ public final class KeyspaceStatistics {
     this.environment = environment;
   }
 
-  /** Whether the cluster's level has key counters. */
+  /** Returns whether the feature level (the cluster-wide format version) includes key counters. */
   public boolean isSupported() {
     return CounterRound.isSupported(router);
   }
@@ -71,7 +76,10 @@ public final class KeyspaceStatistics {
     return done;
   }
 
-  /** A failed round changes nothing, because a partial sum would look like a loss of data. */
+  /**
+   * Stores the result of a round. A failed round is ignored, because a partial sum would look like
+   * data loss.
+   */
   private synchronized void end(EpochRound.@Nullable Result<KvAnswer> round) {
     refreshing = null;
     if (round == null || round.failure() != null) {
@@ -95,12 +103,15 @@ public final class KeyspaceStatistics {
         .build();
   }
 
-  /** The databases that have keys, in ascending order. Empty before the first successful round. */
+  /**
+   * Returns the counts of the non-empty databases in ascending order, or an empty list before the
+   * first successful round.
+   */
   public synchronized List<DatabaseCount> databases() {
     return databases;
   }
 
-  /** Empty before the first successful round. */
+  /** Returns the total number of expired keys, or empty before the first successful round. */
   public synchronized OptionalLong expiredKeys() {
     return expiredByGroup.values().stream().mapToLong(Long::longValue).reduce(Long::sum);
   }

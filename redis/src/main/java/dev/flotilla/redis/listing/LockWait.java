@@ -7,16 +7,17 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The retry policy of a listing or a flush. A large transaction holds its locks for longer than one
- * request may take, so a request that has met a lock is sent anew. Thread-safe.
+ * The retry policy for listing or flushing the keys of a Redis database. A large transaction can
+ * hold its locks for longer than the timeout of one request, so a request that is blocked by a lock
+ * is ended and sent again. This class is thread-safe.
  */
 final class LockWait implements Persistence {
-  /** How long a command may be blocked without any progress. */
+  /** The maximum time that a command may be blocked without any progress. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(45);
 
   /**
-   * A blocked delete ends between two attempts, well before its timeout. At the timeout an attempt
-   * could be in flight, and its unknown outcome would fail the flush.
+   * The lock wait after which a request is ended between two attempts, well before its timeout. At
+   * the timeout a delete could be in flight, and its unknown outcome would fail the flush.
    */
   private static final long MAX_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -34,7 +35,7 @@ final class LockWait implements Persistence {
     progressNanos = ticker.nanoTime();
   }
 
-  /** Returns whether a step that has failed should be repeated. */
+  /** Returns whether a failed request should be sent again. */
   boolean repeatsAfter(KvAnswer.Failed failure) {
     boolean wasBlocked = endsRequests;
     endsRequests = false;
@@ -48,7 +49,7 @@ final class LockWait implements Persistence {
 
   @Override
   public void waited(TimePart part, int group, long fromNanos, long toNanos) {
-    // The last request runs until its timeout, so that its error names the lock.
+    // The last request runs until its timeout, so that its error reports the lock.
     if (part == TimePart.LOCK && toNanos - fromNanos >= MAX_REQUEST_NANOS && hasTime()) {
       endsRequests = true;
     }

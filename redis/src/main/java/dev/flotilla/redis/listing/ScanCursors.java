@@ -18,14 +18,20 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives SCAN's positions numbers, which every balancer can look up for an hour. A balancer deletes
- * those that it has issued beyond a user's limit. Thread-safe. The futures complete normally.
+ * Maps the numeric cursors of SCAN to the keys at which the scans resume. Cursors are stored in the
+ * cluster for an hour, so that any balancer can resolve them. When a user exceeds the cursor limit,
+ * the issuing balancer deletes that user's old cursors. This class is thread-safe, and its futures
+ * always complete normally.
  *
- * <p>The upper bits of a number name its scan, and each cursor inherits them from the one before.
- * So a balancer knows which of its cursors a scan has passed, even if another has answered between.
+ * <p>The upper bits of a cursor identify its scan, and are inherited from the previous cursor. A
+ * balancer can therefore tell which of its cursors a scan has moved past, even if another balancer
+ * served the calls in between.
  */
 final class ScanCursors {
-  /** JavaScript's numbers hold no more. */
+  /**
+   * The width of a cursor, which is limited to the integers that JavaScript numbers represent
+   * exactly.
+   */
   private static final int BITS = 53;
 
   private static final int POSITION_BITS = 33;
@@ -34,7 +40,7 @@ final class ScanCursors {
   private final KvService router;
   private final RouterEnvironment environment;
 
-  /** In the order of their last cursors. */
+  /** The cursors of each user, ordered by the time of the user's latest cursor. */
   private final SequencedMap<String, UserCursors> users = new LinkedHashMap<>();
 
   ScanCursors(KvService router, RouterEnvironment environment) {
@@ -43,9 +49,10 @@ final class ScanCursors {
   }
 
   /**
-   * A cursor that no group takes works at this balancer only.
+   * Issues and stores a cursor that resumes at {@code nextKey}. If the write fails, the cursor
+   * works only on this balancer.
    *
-   * @param previous the cursor of this call of SCAN
+   * @param previous the cursor that the client passed to this call of SCAN
    */
   CompletableFuture<Long> store(String user, long previous, ByteString nextKey) {
     RandomGenerator random = environment.random();
@@ -64,7 +71,10 @@ final class ScanCursors {
         });
   }
 
-  /** The next key is the value of a {@link KvAnswer.Found}. */
+  /**
+   * Looks up a cursor. If it exists, the result is a {@link KvAnswer.Found} whose value is the key
+   * to resume at.
+   */
   CompletableFuture<KvAnswer> find(String user, long number) {
     ByteString kept = unstored(user, number);
     if (kept != null) {
@@ -77,7 +87,7 @@ final class ScanCursors {
         ClusterTimeouts.call(router));
   }
 
-  /** Notes that the call with this cursor has listed the last key. */
+  /** Records that the call with this cursor has reached the end of its scan. */
   synchronized void end(String user, long number) {
     UserCursors cursors = users.get(user);
     if (cursors != null && number != 0) {

@@ -11,33 +11,44 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cursors that one balancer has given to one user. Beyond the limit, those go first that their
- * scan has passed, so that a fast scan does not end a slow one. Not thread-safe.
+ * Tracks and limits the SCAN cursors that one balancer has issued to one user. Superseded cursors,
+ * which their scan has already moved past, are evicted first, so that a fast scan does not
+ * invalidate a slow one. This class is not thread-safe.
  */
 final class UserCursors {
   private static final int MAX_CURSORS = 2048;
 
-  /** So many passed cursors stay in any case, because a client may repeat its last call. */
+  /**
+   * The number of superseded cursors that are always retained, because a client may repeat its last
+   * call.
+   */
   private static final int MIN_PASSED = 256;
 
   /**
-   * @param scan the same for all cursors of one scan
+   * An issued cursor.
+   *
+   * @param scan the ID that all cursors of one scan share
    */
   record Cursor(long number, long scan, long issuedNanos) {}
 
-  /** The latest cursor of each scan that is not over, the oldest first. */
+  /** The latest cursor of each unfinished scan, oldest first. */
   private final SequencedMap<Long, Cursor> latest = new LinkedHashMap<>();
 
   private final Deque<Cursor> passed = new ArrayDeque<>();
 
-  /** The positions of those that no group has taken, as on a full disk. */
+  /**
+   * The resume keys of the cursors that could not be stored in the cluster, for example because a
+   * disk is full.
+   */
   private final Map<Long, ByteString> unstored = new HashMap<>();
 
   private long lastNanos;
 
   /**
-   * @param position null if a group stores it
-   * @return the cursor that has to go for it, or null
+   * Adds a cursor, which supersedes the previous cursor of its scan.
+   *
+   * @param position the key to resume at, or null if the cluster stores it
+   * @return the cursor that was evicted to stay within the limit, or null
    */
   @Nullable Cursor add(Cursor cursor, @Nullable ByteString position) {
     lastNanos = cursor.issuedNanos;
@@ -57,7 +68,7 @@ final class UserCursors {
     return oldest;
   }
 
-  /** Notes that the scan has gone beyond its latest cursor. */
+  /** Records that the scan has moved past its latest cursor. */
   void pass(long scan) {
     Cursor cursor = latest.remove(scan);
     if (cursor != null) {
@@ -69,7 +80,7 @@ final class UserCursors {
     return unstored.get(number);
   }
 
-  /** When the last cursor was issued. */
+  /** Returns the time at which the last cursor was issued. */
   long lastNanos() {
     return lastNanos;
   }

@@ -1,4 +1,7 @@
-/** Lists, counts and deletes the keys of a database, page by page. */
+/**
+ * Paginated scatter-gather scans that list, count and delete the keys of a Redis database across
+ * all Raft groups, for SCAN, KEYS, DBSIZE, INFO and FLUSHDB.
+ */
 @NullMarked
 package dev.flotilla.redis.listing;
 

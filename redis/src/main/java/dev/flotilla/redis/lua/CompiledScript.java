@@ -5,17 +5,18 @@ import dev.flotilla.redis.lua.library.ScriptHost;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
-/** A script that is ready to run, on several threads at once. */
+/** A compiled Redis script, which several threads may run concurrently. */
 interface CompiledScript {
   /**
-   * Runs the script. The same replies of the host give the same commands and the same result.
+   * Runs the script. Execution is deterministic: given the same replies from the host, the script
+   * issues the same commands and returns the same result.
    *
-   * @throws LimitExceeded if it takes too many steps, nested calls or bytes
+   * @throws LimitExceeded if the script exceeds its limit on instructions, call depth or memory
    */
   Reply run(List<ByteString> keys, List<ByteString> values, ScriptHost host);
 
   Shebang shebang();
 
-  /** About how much memory it takes. */
+  /** Returns the approximate heap size of the compiled script. */
   long bytes();
 }

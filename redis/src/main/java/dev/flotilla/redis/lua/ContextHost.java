@@ -11,7 +11,11 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a script the keys of its command. */
+/**
+ * Adapts the {@link CommandContext} of an EVAL or FCALL to the {@link ScriptHost} through which the
+ * script runs Redis commands. The bytes that those commands process are converted to steps, the
+ * unit of the script's CPU budget.
+ */
 final class ContextHost implements ScriptHost {
   private static final int BYTES_PER_STEP = 64;
 
@@ -19,7 +23,7 @@ final class ContextHost implements ScriptHost {
   private final boolean readOnly;
   private final long bytesBefore;
 
-  /** The size of the script's arguments, and of its commands and their replies. */
+  /** The total size of the script's arguments, the commands it has called, and their replies. */
   private long exchangedBytes;
 
   ContextHost(CommandContext context, List<ByteString> arguments, boolean readOnly) {
@@ -49,7 +53,10 @@ final class ContextHost implements ScriptHost {
     return context.limits();
   }
 
-  /** Merely opening a large collection must not prolong an endless loop. */
+  /**
+   * Returns the data size by which the script's step limit grows. The size is capped at the bytes
+   * actually processed, so that merely opening a large collection does not prolong an endless loop.
+   */
   @Override
   public long dataBytes() {
     return Math.min(context.dataBytes(), exchangedBytes + context.bytesTouched() - bytesBefore);

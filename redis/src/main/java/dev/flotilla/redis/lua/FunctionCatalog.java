@@ -21,8 +21,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The libraries of functions as one command sees them. They are one hash without an expiry, so
- * changes take turns, a call never sees half of one, and whatever copies keys has them.
+ * One command's view of the stored Redis function libraries. All libraries are stored in a single
+ * hash without an expiry, so changes are serialized, a call never sees a partial change, and any
+ * tool that copies keys also copies the libraries. The hash has these fields:
  *
  * <pre>
  * library/NAME    the source
@@ -32,13 +33,16 @@ import org.jspecify.annotations.Nullable;
 final class FunctionCatalog {
   private static final int MAX_LIBRARIES = 1024;
 
-  /** So that one FUNCTION RESTORE can write them all. */
+  /**
+   * The maximum total size of all libraries, chosen so that one FUNCTION RESTORE can write them
+   * all.
+   */
   static final int MAX_BYTES = 2 << 20;
 
   private static final String LIBRARY = "library/";
   private static final String FUNCTION = "function/";
 
-  /** A function, and the library that has it. */
+  /** A function's declaration, with the name and the source hash of its library. */
   record Entry(String sha, String library, Declaration declaration) {
     ByteString encode() {
       String description = declaration.description();
@@ -77,7 +81,7 @@ final class FunctionCatalog {
     return new FunctionCatalog(TreeHash.open(view, key));
   }
 
-  /** The function with this name, in either case. */
+  /** Returns the function with this name, ignoring case, or null if there is none. */
   @Nullable Entry function(String name) {
     ByteString value = hash.get(functionField(name));
     requireRead();
@@ -90,7 +94,10 @@ final class FunctionCatalog {
     return source;
   }
 
-  /** By name, and so are their functions. It reads all that a change needs. */
+  /**
+   * Returns all libraries and their functions, both sorted by name. This loads the whole hash, and
+   * thus everything that a subsequent change needs.
+   */
   NavigableMap<String, Library> libraries() {
     List<HashField> fields = hash.all();
     requireRead();
@@ -124,7 +131,10 @@ final class FunctionCatalog {
   }
 
   /**
-   * @throws CommandError if another library has one of its functions, or it has no room
+   * Adds a library.
+   *
+   * @throws CommandError if another library defines one of its functions, or the size limit is
+   *     exceeded
    */
   void add(Library library) {
     put(libraryField(library.name), library.source);

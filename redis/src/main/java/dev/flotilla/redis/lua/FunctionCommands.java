@@ -34,11 +34,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * FCALL and FUNCTION. A function runs with the rights of its caller, so changing a library takes
- * the right to the key that has them all.
+ * Implements the Redis commands FCALL and FUNCTION. A function runs with the permissions of its
+ * caller, so changing a library requires write permission on the internal key that stores all
+ * libraries.
  */
 public final class FunctionCommands {
 
+  /**
+   * Requires the feature level (the cluster-wide format version) at which libraries can be stored.
+   */
   private static final CommandTrait STORES_LIBRARIES = new CommandTrait.Level(Levels.V0_5);
 
   private enum Policy {
@@ -51,7 +55,7 @@ public final class FunctionCommands {
 
   private FunctionCommands() {}
 
-  /** Adds the commands, with a cache of their own. */
+  /** Registers the commands. Each call creates a separate cache of compiled libraries. */
   public static void register(CommandTable.Builder table) {
     FunctionCommands functions = new FunctionCommands();
     table

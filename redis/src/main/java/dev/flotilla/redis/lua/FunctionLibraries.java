@@ -13,20 +13,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Compiles and stores libraries of functions, for the port and for imports and exports. Its methods
- * throw {@link NotReadYet} while a page is missing, and are then called again.
+ * Compiles and stores Redis function libraries, for the FUNCTION commands and for imports and
+ * exports. The methods throw {@link NotReadYet} if a page of the stored libraries is not loaded,
+ * and must be called again once it is.
  */
 public final class FunctionLibraries {
   private static final long CACHE_BYTES = 16 << 20;
 
-  // A method reference would load the classes of Lua into a balancer that never needs them.
+  // A method reference would eagerly load the Lua classes, even in a balancer that never needs
+  // them.
   private final ScriptCache<LuaLibrary> cache =
       new ScriptCache<>(CACHE_BYTES, library -> library.bytes());
 
   /**
-   * The sources of all libraries, by their names.
+   * Returns the sources of all libraries, sorted by library name.
    *
-   * @param key the view's name for {@link RedisKeys#FUNCTIONS}
+   * @param key the name of {@link RedisKeys#FUNCTIONS} in the view
    */
   public static List<ByteString> sources(KeyView view, ByteString key) {
     return FunctionCatalog.open(view, key).libraries().values().stream()
@@ -34,16 +36,18 @@ public final class FunctionLibraries {
         .toList();
   }
 
-  /** Whether a library has the name that this text gives. */
+  /** Returns whether a library exists with the name that the given source text declares. */
   public static boolean hasNamesake(KeyView view, ByteString key, ByteString text) {
     return FunctionCatalog.open(view, key).source(LibrarySource.of(text).name()) != null;
   }
 
   /**
-   * Does what FUNCTION LOAD REPLACE does, and returns the library's name. It needs level 6.
+   * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. The cluster's feature
+   * level (its format version) must be at least 6.
    *
-   * @param key the view's name for {@link RedisKeys#FUNCTIONS}
-   * @throws CommandError if the library is wrong, or does not fit with the others
+   * @param key the name of {@link RedisKeys#FUNCTIONS} in the view
+   * @throws CommandError if the library is invalid, conflicts with another library, or exceeds the
+   *     limits
    */
   public String replace(KeyView view, ByteString key, ByteString text) {
     LibrarySource source = LibrarySource.of(text);
@@ -56,10 +60,10 @@ public final class FunctionLibraries {
   }
 
   /**
-   * Adds libraries in place of any with their names.
+   * Adds libraries, replacing existing ones with the same names.
    *
-   * @param sources with different names
-   * @param brief whether it must throw {@link NeedsMoreTime} instead of computing for long
+   * @param sources the libraries, whose names must be distinct
+   * @param brief whether to throw {@link NeedsMoreTime} instead of performing a long computation
    */
   void store(
       FunctionCatalog catalog,
@@ -85,7 +89,10 @@ public final class FunctionLibraries {
     catalog.save();
   }
 
-  /** The library of a function. Its source is read only if this balancer has not compiled it. */
+  /**
+   * Returns the compiled library that defines a function. The source is read only if the library is
+   * not cached.
+   */
   LuaLibrary of(FunctionCatalog catalog, FunctionCatalog.Entry function) {
     LuaLibrary library = cache.get(function.sha());
     if (library != null) {

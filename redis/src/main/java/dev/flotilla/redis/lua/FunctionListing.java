@@ -16,7 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 
-/** FUNCTION LIST and FUNCTION STATS. */
+/** Implements the Redis commands FUNCTION LIST and FUNCTION STATS. */
 final class FunctionListing {
   private static final Reply ENGINE = Reply.bulk("LUA");
 
@@ -79,7 +79,10 @@ final class FunctionListing {
         Reply.set(function.flags().stream().map(Reply::status).toList()));
   }
 
-  /** It names no running function, as there may be many, and none keeps the port busy. */
+  /**
+   * Implements FUNCTION STATS. The reply never reports a running function because, unlike in Redis,
+   * many may run concurrently and none blocks the server.
+   */
   static Reply stats(CommandContext context) {
     Collection<Library> libraries = FunctionCatalog.open(context).libraries().values();
     Reply counts =

@@ -9,12 +9,17 @@ import dev.flotilla.redis.resp.InlineCommand;
 import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 
-/** The text of a library of functions, whose first line is like {@code #!lua name=shop}. */
+/**
+ * The source text of a Redis function library, and the name declared in its first line, such as
+ * {@code #!lua name=shop}.
+ */
 record LibrarySource(String name, ByteString text) {
   private static final String NAME = "name=";
 
   /**
-   * @throws CommandError if the first line is wrong
+   * Parses the first line of a library.
+   *
+   * @throws CommandError if that line is missing or invalid
    */
   static LibrarySource of(ByteString text) {
     String letters = ScriptText.of(text);

@@ -16,19 +16,21 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import java.util.List;
 
-/** A compiled library of functions. Several threads may run it at once. */
+/** A compiled Redis function library, which several threads may run concurrently. */
 record LuaLibrary(ByteString source, LuaCode code) {
   private static final String COMPILE_ERROR = "ERR Error compiling function: ";
 
   /**
-   * @param source with its first line, which is not Lua
-   * @throws CommandError if it is wrong or too large
+   * Compiles a library.
+   *
+   * @param source the source including its shebang line, which is not Lua
+   * @throws CommandError if the source is invalid or too large
    */
   static LuaLibrary compile(ByteString source) {
     String text = ScriptText.of(source);
     String lua = text.substring(Math.max(0, text.indexOf('\n')));
     try {
-      // The copy lets go of the larger buffer that the source may be a part of.
+      // Copy the source, so as not to retain a larger buffer of which it may be a slice.
       return new LuaLibrary(
           ScriptText.bytes(text), LuaCompiler.compile(lua, "@user_function", new LuaBudget(0)));
     } catch (LuaError e) {
@@ -39,8 +41,10 @@ record LuaLibrary(ByteString source, LuaCode code) {
   }
 
   /**
-   * @param brief whether it must throw {@link NeedsMoreTime} instead of computing for long
-   * @throws CommandError if it registers none, or fails to
+   * Runs the library's top-level code, and returns the functions that it registers.
+   *
+   * @param brief whether to throw {@link NeedsMoreTime} instead of performing a long computation
+   * @throws CommandError if the code fails or registers no function
    */
   List<FunctionRegistry.Declaration> functions(boolean brief, RedisRelease release) {
     List<FunctionRegistry.Declaration> functions;
@@ -66,7 +70,7 @@ record LuaLibrary(ByteString source, LuaCode code) {
         name, host, () -> ScriptRun.runFunction(code, name, keys, values, host));
   }
 
-  /** About how much memory it takes. */
+  /** Returns the approximate heap size of the library. */
   long bytes() {
     return 256 + source.size() + code.bytes();
   }

@@ -18,12 +18,17 @@ import dev.flotilla.redis.view.RedisLimit;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** A script in Lua. LuaJ and the libraries load only when this class is first used. */
+/**
+ * A compiled Lua script for EVAL. The LuaJ compiler and the Lua libraries are loaded only when this
+ * class is first used.
+ */
 record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledScript {
   private static final String COMPILE_ERROR = "ERR Error compiling script (new function): ";
 
   /**
-   * @throws CommandError if the source is wrong or too large
+   * Compiles a script.
+   *
+   * @throws CommandError if the source is invalid or too large
    */
   static CompiledScript compile(String sha, ByteString source) {
     Shebang shebang = Shebang.of(source);
@@ -43,7 +48,11 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
     return withinLimits(sha, host, () -> ScriptRun.run(code, sha, keys, values, host));
   }
 
-  /** Tells the engine what it means if a script or a function passes a limit. */
+  /**
+   * Runs a script or function, and translates an exceeded script limit into an exception for the
+   * command engine. The engine restarts a script that ran with unloaded keys or on a thread for
+   * short work. Otherwise the exceeded limit is reported.
+   */
   static Reply withinLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {
       Reply reply = run.get();

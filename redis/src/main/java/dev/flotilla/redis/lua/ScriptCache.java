@@ -9,18 +9,26 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Compiled scripts or libraries by their hashes. Those that were used longest ago make room. */
+/** A size-bounded LRU cache of compiled scripts or function libraries, keyed by SHA-1 hash. */
 final class ScriptCache<T> {
-  /** A compiled script, and what this balancer knows of its record. */
+  /**
+   * A compiled script, and what this balancer knows about the script's stored record in the
+   * cluster.
+   */
   static final class Entry {
     final String sha;
     final ByteString source;
     final CompiledScript script;
 
-    /** The generation in which a client last gave or used the script. */
+    /**
+     * The generation (an ID that each SCRIPT FLUSH changes) in which a client last sent or used the
+     * script.
+     */
     volatile @Nullable ByteString generation;
 
-    /** By user: until this time the script runs without a look at its record. */
+    /**
+     * The time, per user, until which the script may run without its stored record being checked.
+     */
     final Map<String, Long> trustedUntil = new ConcurrentHashMap<>();
 
     Entry(String sha, ByteString source, CompiledScript script) {

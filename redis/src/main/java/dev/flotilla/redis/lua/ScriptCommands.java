@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** EVAL, EVALSHA and SCRIPT. */
+/** Implements the Redis commands EVAL, EVALSHA and SCRIPT. */
 public final class ScriptCommands {
   private static final long CACHE_BYTES = 32 << 20;
   private static final int SHA_LENGTH = 40;
@@ -38,7 +38,7 @@ public final class ScriptCommands {
 
   private ScriptCommands() {}
 
-  /** Adds the commands, with a cache of their own. */
+  /** Registers the commands. Each call creates a separate cache of compiled scripts. */
   public static void register(CommandTable.Builder table) {
     ScriptCommands scripts = new ScriptCommands();
     KeyPositions keys = KeyPositions.counted(2);
@@ -164,7 +164,7 @@ public final class ScriptCommands {
   }
 
   private Reply exists(CommandContext context, List<ByteString> arguments) {
-    // Each script is hashed once, however often it is named.
+    // Checking a script rehashes its source, so each distinct hash is checked only once.
     LinkedHashMap<String, Boolean> known = new LinkedHashMap<>();
     List<Reply> found = new ArrayList<>();
     for (ByteString argument : arguments.subList(2, arguments.size())) {
@@ -181,13 +181,14 @@ public final class ScriptCommands {
         || (arguments.size() == 3 && !Arguments.is(mode, "SYNC") && !Arguments.is(mode, "ASYNC"))) {
       throw new CommandError("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     }
-    // It takes the scripts from all callers, so a right to some keys is not enough.
+    // A flush affects all users, so it requires write permission on the internal key that
+    // invalidates all scripts.
     context.requireInternalWrite(ScriptStore.GENERATION_KEY);
     store.flush(context);
     return Reply.OK;
   }
 
-  /** A hash in lower case, or null if the argument is none. */
+  /** Returns the argument as a lower-case SHA-1 hash, or null if it is not a valid hash. */
   private static @Nullable String sha(ByteString argument) {
     if (argument.size() != SHA_LENGTH) {
       return null;

@@ -14,17 +14,18 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The scripts that are stored for one user and one length of time. A new one pushes the oldest off
- * the shelf, and a script that is on no shelf is deleted. So no user takes a script from another,
- * and no flood of EVAL takes one that was loaded.
+ * A bounded pool of the stored scripts of one user with one retention period. Adding a script to a
+ * full pool evicts the oldest, and a script that is left in no pool is deleted. One user therefore
+ * cannot evict another's scripts, and a flood of EVALs cannot evict a script from SCRIPT LOAD.
  *
- * <p>A shelf is stored, and changes in the same commit as its scripts, so its limit holds for all
- * balancers together. The scripts' hashes divide it into lists, each with its share of the limit,
- * so that two commands rarely change the same record.
+ * <p>A pool is stored in the cluster and changes in the same commit as its scripts, so its limit
+ * applies across all balancers. It is partitioned into lists by script hash, each with a share of
+ * the limit, so that two commands rarely change the same record. The stored keys call pools
+ * "shelves", and the sizes below are in bytes.
  *
  * <pre>
- * redis/script-lists/SHELF/N   { hash(20) size(4) }*, the oldest first
- * redis/script-shelves/SHA     { SHELF(16) }*, those that have the script
+ * redis/script-lists/POOL/N    { hash(20) size(4) }*, oldest first
+ * redis/script-shelves/SHA     { POOL(16) }*, the pools that contain the script
  * </pre>
  */
 final class ScriptShelf {
@@ -36,7 +37,7 @@ final class ScriptShelf {
   private static final int MAX_LIST_SCRIPTS = 32;
   private static final int MAX_LIST_BYTES = 1 << 20;
 
-  /** Of the shelves that have one script, so many are remembered. */
+  /** The maximum number of pools that are recorded as containing one script. */
   private static final int MAX_SHELVES = 1024;
 
   private final CommandContext context;
@@ -46,10 +47,10 @@ final class ScriptShelf {
   private final ByteString name;
 
   /**
-   * The shelf of the context's user.
+   * Opens a pool of the context's user.
    *
-   * @param millis how long its scripts are kept
-   * @param scriptKey gives the key of the script with a hash
+   * @param millis the retention period of the pool's scripts
+   * @param scriptKey maps a script's hash to the key that stores the script
    */
   ScriptShelf(CommandContext context, long millis, Function<String, ByteString> scriptKey) {
     this.context = context;
@@ -70,7 +71,10 @@ final class ScriptShelf {
         .anyMatch(entry -> hashIn(entry).equals(sha));
   }
 
-  /** Makes the script the newest of its list. */
+  /**
+   * Adds the script as the newest entry of its list, and evicts the oldest entries if the list is
+   * full.
+   */
   void add(String sha, int sourceBytes) {
     List<ByteString> list = read(listKey(name, sha), ENTRY_BYTES);
     list.removeIf(entry -> hashIn(entry).equals(sha));
@@ -96,14 +100,14 @@ final class ScriptShelf {
   private void release(String sha) {
     List<ByteString> shelves = read(shelvesKey(sha), NAME_BYTES);
     shelves.remove(name);
-    // A list that expires tells nobody.
+    // Drop stale references, which a list leaves behind when it expires.
     while (!shelves.isEmpty() && !lists(shelves.getLast(), sha)) {
       shelves.removeLast();
     }
     if (shelves.isEmpty()) {
       records.delete(shelvesKey(sha));
       ItemSummary script = records.peek(scriptKey.apply(sha));
-      // One that lasts longer was loaded by release 0.4, which has no shelves.
+      // A script that expires later is kept: it was loaded by release 0.4, which has no pools.
       if (script != null && script.expiresAtMillis() <= context.now() + millis) {
         records.delete(scriptKey.apply(sha));
       }
@@ -122,7 +126,7 @@ final class ScriptShelf {
     return entries;
   }
 
-  /** The record lasts as long as the scripts that it is about. */
+  /** Writes a record that expires no earlier than the scripts it refers to. */
   private void write(ByteString key, List<ByteString> entries) {
     ItemSummary old = records.peek(key);
     long expiresAt = Math.max(context.now() + millis, old == null ? 0 : old.expiresAtMillis());

@@ -11,27 +11,37 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds scripts by their hashes. Each is stored as {@code redis/scripts/SHA}, so that a client may
- * give it to one balancer and call it at another.
+ * Stores Lua scripts in the cluster and finds them by SHA-1 hash. Each script has a record {@code
+ * redis/scripts/SHA}, so that a client may load it on one balancer and call it on another.
  *
  * <p>A record expires unless its script is used, because some programs generate a new script for
- * each call. It goes sooner if it falls off every {@link ScriptShelf}. A balancer that still has
- * the script then stores it again. SCRIPT FLUSH starts a new <i>generation</i>: a record begins
- * with the name of its generation, and counts only in that one.
+ * each call. The record is deleted earlier if it is evicted from every {@link ScriptShelf} (a
+ * bounded per-user set of scripts). A balancer that still caches the script then stores it again on
+ * its next use. SCRIPT FLUSH starts a new <i>generation</i>: each record begins with a generation
+ * ID, and is valid only while that generation is current.
  */
 final class ScriptStore {
-  /** How long a script is kept after EVAL. */
+  /** The retention period of a script after EVAL. */
   static final long SHORT_MILLIS = Duration.ofHours(1).toMillis();
 
-  /** How long it is kept after SCRIPT LOAD or EVALSHA. A use renews it once half has passed. */
+  /**
+   * The retention period after SCRIPT LOAD or EVALSHA. Using the script renews the period once half
+   * of it has passed.
+   */
   static final long LONG_MILLIS = Duration.ofDays(30).toMillis();
 
-  /** A busy script costs a read only so often, and may run so long after another's flush. */
+  /**
+   * The time for which a cached script is trusted without reading its record. A script may
+   * therefore still run this long after a SCRIPT FLUSH on another balancer.
+   */
   static final long TRUST_MILLIS = 1000;
 
   static final ByteString GENERATION_KEY = ByteString.copyFromUtf8("scripts/generation");
 
-  /** Covers the time from a run of SCRIPT FLUSH to its commit. */
+  /**
+   * The time for which cached scripts are distrusted after a local SCRIPT FLUSH, which covers the
+   * delay until the flush commits.
+   */
   private static final long FLUSH_MILLIS = 5000;
 
   private static final ByteString FIRST_GENERATION = generationNamed(0);
@@ -43,7 +53,10 @@ final class ScriptStore {
     this.cache = cache;
   }
 
-  /** Compiles and stores the script of an EVAL. One that no record can hold only runs. */
+  /**
+   * Compiles and stores the script of an EVAL. A script that is too large for a record is compiled
+   * but not stored.
+   */
   CompiledScript evaluate(CommandContext context, ByteString source) {
     ScriptCache.Entry entry = compiled(ScriptText.sha1(source), source);
     if (!isTrusted(context, entry)) {
@@ -65,7 +78,10 @@ final class ScriptStore {
     return entry.sha;
   }
 
-  /** The script with a hash of 40 lower-case digits. */
+  /**
+   * Returns the script with the given hash of 40 lower-case hexadecimal digits, or null if there is
+   * none.
+   */
   @Nullable CompiledScript find(CommandContext context, String sha) {
     ScriptCache.Entry entry = cache.get(sha);
     if (entry != null && isTrusted(context, entry)) {
@@ -78,7 +94,8 @@ final class ScriptStore {
     } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
       return null;
     }
-    // A discarded run goes on, so that the script's keys are read together with its record.
+    // If the record is not loaded yet, this run is discarded and repeated. The cached script still
+    // runs, so that its keys are read together with the record.
     keep(context, entry, LONG_MILLIS);
     return entry.script;
   }
@@ -103,7 +120,7 @@ final class ScriptStore {
     ScriptCache.Entry entry = cache.get(sha);
     // SHA-1 has collisions, and EVAL must run the text that it was given.
     if (entry == null || !entry.source.equals(source)) {
-      // The copy lets go of the larger buffer that the source may be a part of.
+      // Copy the source, so as not to retain a larger buffer of which it may be a slice.
       ByteString own = ByteString.copyFrom(source.asReadOnlyByteBuffer());
       entry = new ScriptCache.Entry(sha, own, LuaScript.compile(sha, own));
       cache.put(sha, entry);
@@ -111,7 +128,7 @@ final class ScriptStore {
     return entry;
   }
 
-  /** Writes or renews the record where that is needed. */
+  /** Writes or renews the script's record if necessary. */
   private void keep(CommandContext context, ScriptCache.Entry entry, long millis) {
     ByteString generation = generation(context);
     ByteString key = key(entry.sha);
@@ -136,13 +153,14 @@ final class ScriptStore {
     } else if (left < millis / 2) {
       context.internal().expire(key, now + millis);
     } else if (isOnShelf) {
-      // A record with all its time left may be this batch's own write, which can still be lost.
+      // A record with its full TTL remaining may be an uncommitted write of the same batch of
+      // commands, which can still be lost.
       if (left != SHORT_MILLIS && left != LONG_MILLIS) {
         trust(context, entry);
       }
       return;
     } else {
-      // The commit then checks that no other shelf has just released the record.
+      // This no-op write makes the commit check that no other pool has just deleted the record.
       context.internal().expire(key, item.expiresAtMillis());
     }
     shelf.add(entry.sha, entry.source.size());
@@ -154,7 +172,10 @@ final class ScriptStore {
     entry.trustedUntil.put(context.user(), now + TRUST_MILLIS);
   }
 
-  /** The source in a record. Whoever may write the record cannot make it another script. */
+  /**
+   * Returns the stored source of a script, or null if there is none. The hash is verified, so that
+   * a user who can write the record cannot substitute another script.
+   */
   private static @Nullable ByteString stored(
       CommandContext context, String sha, ByteString generation) {
     Item item = context.internal().get(key(sha));

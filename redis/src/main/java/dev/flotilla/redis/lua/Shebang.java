@@ -9,10 +9,11 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 
 /**
- * A script's first line, if it is like {@code #!lua flags=no-writes,allow-oom}. The other flags
- * concern replicas and cluster mode, and change nothing here.
+ * The optional first line of a Redis script, such as {@code #!lua flags=no-writes,allow-oom}. The
+ * other flags concern Redis's replicas and cluster mode, and are accepted but ignored.
  *
- * @param length without the line's end, so that the lines keep their numbers; 0 if there is none
+ * @param length the length of the line, or 0 if there is no shebang. The line break is excluded, so
+ *     that removing the shebang preserves line numbers.
  */
 record Shebang(int length, boolean noWrites, boolean allowsOom) {
   private static final ByteString START = ByteString.copyFromUtf8("#!");
@@ -52,7 +53,10 @@ record Shebang(int length, boolean noWrites, boolean allowsOom) {
     return new Shebang(length, noWrites, allowsOom);
   }
 
-  /** Whether the script says that it writes, which every first line without the flag does. */
+  /**
+   * Returns whether the script declares that it writes, which is the case if it has a shebang
+   * without the {@code no-writes} flag.
+   */
   boolean declaresWrites() {
     return length > 0 && !noWrites;
   }

@@ -13,7 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The subscribers of one balancer, and their sources. It is confined to the engine's loop. */
+/**
+ * The pub/sub broker of one balancer, which connects local subscribers to the feeds of published
+ * messages and keyspace notifications. The broker is confined to the engine loop (the one event
+ * loop that owns the state shared by all Redis connections).
+ */
 public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -23,14 +27,18 @@ public final class Broker {
   private final MessageFeed messages;
   private final MessageFeed shardedMessages;
 
-  /** The memory of all subscriptions. One connection may have a quarter. */
+  /**
+   * The memory limit for all subscriptions together. A single connection may use a quarter of it.
+   */
   final long maxSubscriptionBytes;
 
   private final NotificationSetting notifications;
   private final KeyEvents keyEvents;
 
   /**
-   * @param keys of all databases
+   * Creates a broker.
+   *
+   * @param keys the key range that covers all Redis databases
    */
   public Broker(
       KvService router, Watches watches, TaskLoop loop, KeyInterval keys, long subscriptionBytes) {
@@ -56,8 +64,10 @@ public final class Broker {
   }
 
   /**
-   * What a command must wait for, some seconds at most, or null. PUBLISH waits for this balancer's
-   * earlier changes of the channel's subscribers, and a count for the other balancers' counts.
+   * Returns a future that the command must wait for before it runs, or null if there is none. The
+   * wait takes at most a few seconds. PUBLISH waits for this balancer's pending subscription
+   * changes on the channel, and a command that counts subscribers waits for the other balancers'
+   * counts.
    */
   public @Nullable CompletableFuture<?> awaitedBy(CommandSpec spec, List<ByteString> words) {
     return switch (spec.action()) {
@@ -68,8 +78,8 @@ public final class Broker {
   }
 
   /**
-   * Calls back with true at a moment when all earlier messages have been delivered and all later
-   * ones will be, or with false after some seconds.
+   * Finds a safe point to change subscriptions. Calls back with true when all earlier messages have
+   * been delivered and all later ones are certain to be, or with false on failure or timeout.
    */
   void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> change) {
     Runnable end = pending.begin(changing);

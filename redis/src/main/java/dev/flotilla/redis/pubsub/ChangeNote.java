@@ -8,18 +8,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a commit tells other balancers of one key: a byte that says whether an origin follows, the
- * origin, and a byte for each event.
+ * An attachment to a committed write of one key, which reports the write's keyspace events to the
+ * watching balancers. The encoding is a flag byte that indicates whether an origin follows, the
+ * origin, and one byte per event.
  *
- * @param origin of the tracking connection that has made all these changes; 0 = none
+ * @param origin identifies the CLIENT TRACKING connection that made all these changes, or is 0 if
+ *     there is none
  */
 public record ChangeNote(long origin, List<KeyEvent> events) {
 
   private static final List<KeyEvent> ALL = List.of(KeyEvent.values());
   private static final int MAX_EVENTS = TxnLimits.MAX_NOTE_BYTES - 1 - Long.BYTES;
 
-  /** Of too many events it keeps the last. */
-  @SuppressWarnings("EnumOrdinal") // see KeyEvent
+  /** Encodes this note. If the events do not all fit, only the latest are kept. */
+  @SuppressWarnings("EnumOrdinal") // the ordinals of KeyEvent are its wire format
   public ByteString encode() {
     List<KeyEvent> kept = events.subList(Math.max(0, events.size() - MAX_EVENTS), events.size());
     ByteBuffer bytes = ByteBuffer.allocate(1 + Long.BYTES + kept.size());
@@ -31,7 +33,7 @@ public record ChangeNote(long origin, List<KeyEvent> events) {
     return ByteString.copyFrom(bytes.flip());
   }
 
-  /** It leaves out what it does not know. */
+  /** Decodes a note, skipping unknown events. An unknown format yields an empty note. */
   public static ChangeNote decode(ByteString note) {
     ByteBuffer bytes = note.asReadOnlyByteBuffer();
     int form = bytes.hasRemaining() ? bytes.get() : 0;

@@ -3,9 +3,15 @@ package dev.flotilla.redis.pubsub;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Passes on the first of several results, such as a success and a timeout. */
+/**
+ * A callback that forwards only the first of several competing results, such as a success and a
+ * timeout.
+ */
 final class ChangeOutcome {
-  /** Dropped at the first result, because a timer may keep this object for long. */
+  /**
+   * The target callback. The first result clears this field, because a timer may retain this object
+   * for a long time.
+   */
   private @Nullable Consumer<Boolean> then;
 
   ChangeOutcome(Consumer<Boolean> then) {

@@ -3,22 +3,32 @@ package dev.flotilla.redis.pubsub;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value of {@code notify-keyspace-events}.
+ * A parsed value of Redis's {@code notify-keyspace-events} setting.
  *
- * @param letters each once, in Redis's order, with {@code A} spelled out
+ * @param letters the flag letters without duplicates, in Redis's order, with the alias {@code A}
+ *     expanded
  */
 public record EventFlags(String letters) {
 
   private static final String OF_A = "g$lshzxetd";
   private static final String ORDER = OF_A + "nKE";
 
-  /** What is reported while nobody has set it. Libraries then do not try to. */
+  /**
+   * The value that CONFIG GET reports while the setting is unset. Client libraries that see this
+   * value do not try to change the setting.
+   */
   public static final String WHILE_UNSET = "Egx";
 
-  /** The events that need no setting, but for {@code del}, which has no letter of its own. */
+  /**
+   * The flags in effect while the setting is unset. The {@code del} event is sent as well, but no
+   * letter selects only that event.
+   */
   static final EventFlags UNSET = new EventFlags("xE");
 
-  /** Null if the text has a letter that is unknown, or asks for misses of keys. */
+  /**
+   * Parses a value. Returns null if it has an unknown letter or requests key-miss events, which are
+   * not supported.
+   */
   public static @Nullable EventFlags parse(String text) {
     String wanted = text.replace("A", OF_A);
     if (!wanted.chars().allMatch(letter -> ORDER.indexOf(letter) >= 0)) {
@@ -29,7 +39,7 @@ public record EventFlags(String letters) {
     return new EventFlags(letters.toString());
   }
 
-  /** As CONFIG GET gives it. */
+  /** Returns the value as CONFIG GET reports it. */
   public String text() {
     return letters.replace(OF_A, "A");
   }
@@ -38,17 +48,19 @@ public record EventFlags(String letters) {
     return letters.indexOf(letter) >= 0;
   }
 
-  /** Whether it asks for any event. */
+  /** Returns whether these flags enable any notification. */
   public boolean isOn() {
     return (has('K') || has('E')) && OF_A.concat("n").chars().anyMatch(c -> has((char) c));
   }
 
-  /** Whether it asks for events that only the writer can name. */
+  /**
+   * Returns whether these flags enable events that cannot be inferred from a key's change, so that
+   * the writer must list them in a {@link ChangeNote}.
+   */
   boolean needsNotes() {
     return isOn() && "g$lshztn".chars().anyMatch(c -> has((char) c));
   }
 
-  /** Whether each of its letters is among those. */
   public boolean isWithin(String others) {
     return letters.chars().allMatch(letter -> others.indexOf(letter) >= 0);
   }

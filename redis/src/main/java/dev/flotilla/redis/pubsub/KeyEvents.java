@@ -17,10 +17,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Turns the changes of keys into keyspace notifications. A commit of the Redis port names its
- * events in notes. Those of any other change follow from the change itself.
+ * Watches key changes and delivers them to this balancer's subscribers as keyspace notifications. A
+ * write by a Redis command lists its events in an attached {@link ChangeNote}. The events of any
+ * other change are inferred from the change itself.
  */
-@SuppressWarnings("EnumOrdinal") // its lists are made from the constants
+@SuppressWarnings("EnumOrdinal") // the lists indexed by ordinal are built from KeyEvent.values()
 final class KeyEvents implements StandingWatch.User {
 
   private record Database(ByteString keyspace, List<ByteString> keyevents) {
@@ -65,7 +66,10 @@ final class KeyEvents implements StandingWatch.User {
     }
   }
 
-  /** Whether a subscription may cover any notification, whatever the setting is. */
+  /**
+   * Returns whether a topic can match any keyspace notification, regardless of {@code
+   * notify-keyspace-events}.
+   */
   static boolean concerns(Topic topic) {
     if (topic.isSharded()) {
       return false;
@@ -82,14 +86,17 @@ final class KeyEvents implements StandingWatch.User {
     return watch.isLive();
   }
 
-  /** Completes the outcome with true, on the loop, once the watch has begun. */
+  /**
+   * Starts the watch if necessary, and completes the callback with true, on the event loop, once
+   * the watch is live.
+   */
   void begin(ChangeOutcome done) {
     waiting.removeIf(ChangeOutcome::isDone);
     waiting.add(done);
     if (setting.isKnown()) {
       needWatch();
     } else {
-      setting.refresh(); // without it, the watch would leave out events that are asked for
+      setting.refresh(); // the watch's event filter depends on the setting
     }
   }
 
@@ -115,7 +122,7 @@ final class KeyEvents implements StandingWatch.User {
   @Override
   public void changed(List<Event> changes) {
     EventFlags flags = setting.flags();
-    // While the setting does not ask for it, del still comes for each removal.
+    // Even if the setting does not enable del events, one is sent for each deleted key.
     boolean asksForDel = flags.has('E') && flags.has(KeyEvent.DEL.flag());
     for (Event change : changes) {
       ByteString key = change.getKv().getKey();
@@ -148,7 +155,7 @@ final class KeyEvents implements StandingWatch.User {
       return List.of();
     }
     if (change.getType() == Event.EventType.PUT) {
-      // Beside the port, only an import writes collections.
+      // Apart from Redis commands, only an import writes collections.
       return List.of(change.getValueType() == 0 ? KeyEvent.SET : KeyEvent.RESTORE);
     }
     if (change.getExpired()) {

@@ -17,7 +17,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Delivers the messages of ordinary or of sharded channels to this balancer's subscribers. */
+/**
+ * Watches the message logs ({@link MessageLog}) of either the ordinary or the sharded channels, and
+ * delivers their messages to this balancer's subscribers. A log's <i>head</i> is the key that every
+ * publish to that log writes, so its revision serves as the log position.
+ */
 final class MessageFeed implements StandingWatch.User {
   private record Caller(List<ByteString> heads, ChangeOutcome outcome) {
     boolean isDone() {
@@ -31,18 +35,21 @@ final class MessageFeed implements StandingWatch.User {
   private final boolean isSharded;
   private final StandingWatch watch;
 
-  /** Callers of {@link #catchUp} that wait for the next read. */
+  /** The callers of {@link #catchUp} that are waiting for the next read of the heads. */
   private List<Caller> queued = new ArrayList<>();
 
-  /** Those that share the read in flight, or wait for the watch to reach its result. */
+  /**
+   * The callers that share the read in flight, or are waiting for the watch to reach the revisions
+   * that it returned.
+   */
   private List<Caller> served = List.of();
 
   private boolean reading;
 
-  /** The revisions of the heads that the last read has found, and the watch has not reached. */
+  /** The head revisions that the last read returned and that the watch has not reached yet. */
   private final Map<ByteString, Long> targets = new HashMap<>();
 
-  /** By head: the revision up to which messages have been delivered, or are of no interest. */
+  /** The revision of each head up to which messages have been delivered or can be skipped. */
   private final Map<ByteString, Long> delivered = new HashMap<>();
 
   MessageFeed(
@@ -65,9 +72,9 @@ final class MessageFeed implements StandingWatch.User {
   }
 
   /**
-   * Completes the outcome on the loop: with true once all messages that were acknowledged before
-   * have been delivered and all later ones will be, and with false if the cluster does not answer.
-   * The caller may complete it earlier.
+   * Completes the callback on the event loop: with true once all previously acknowledged messages
+   * have been delivered and all later ones are certain to be, or with false if the cluster does not
+   * respond. The caller may complete the callback earlier.
    */
   void catchUp(List<Topic> topics, ChangeOutcome done) {
     queued.add(new Caller(topics.stream().map(Topic::head).distinct().toList(), done));
@@ -111,7 +118,8 @@ final class MessageFeed implements StandingWatch.User {
           reading = false;
           if (answer instanceof KvAnswer.Committed read) {
             for (int i = 0; i < heads.size(); i++) {
-              // The watch may have begun after that message, if nobody is owed it.
+              // If the log has no subscribers, skip ahead instead of waiting: the watch may have
+              // started after its last message.
               (subscriptions.listensTo(heads.get(i)) ? targets : delivered)
                   .merge(heads.get(i), read.results().get(i).getRevision(), Math::max);
             }
@@ -160,7 +168,7 @@ final class MessageFeed implements StandingWatch.User {
   @Override
   public void interrupted() {
     subscriptions.all(isSharded).forEach(Subscriber::disconnectForGap);
-    // What they have read may lie before the point at which the watch begins again.
+    // The revisions read for these callers may precede the point at which the watch restarts.
     queued.addAll(served);
     served = List.of();
   }

@@ -15,15 +15,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How messages are written. All of a batch's are one value of the key {@code redis/{pubsub}#0},
- * which goes on in {@code #1} and so on if it is too large. Only the history of these keys matters.
+ * The storage format of published messages. All messages of one batch of commands form one value of
+ * the <i>head</i> key {@code redis/{pubsub}#0}. A value that is too large continues in {@code #1}
+ * and so on. Balancers watch these keys, so only their history matters.
  *
- * <p>With one key for all channels, messages keep their order across channels, and its revision
- * says how far a watch must have come. That key is the anchor of its transactions, so it is never
- * locked, and a message appears at the very commit. No right to a channel covers it.
+ * <p>Because all channels share one head, messages are ordered across channels, and the head's
+ * revision shows how far a watch must catch up. The head is the primary key of each two-phase
+ * commit that writes it, so it is never locked, and a message becomes visible exactly at the commit
+ * point. No channel permission grants access to the head.
  *
- * <p>Sharded channels have such a log for each slot, from {@code redis/shards/{SLOT}#0} on. So all
- * groups carry them, and only the messages of one slot have an order.
+ * <p>Sharded channels have one such log per slot, with the head {@code redis/shards/{SLOT}#0}.
+ * Their messages are therefore spread over all groups, and are ordered only within a slot.
  */
 public final class MessageLog {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{pubsub}#");
@@ -38,15 +40,18 @@ public final class MessageLog {
 
   private static final ByteString FIRST_PIECE = ByteString.copyFromUtf8("#0");
 
-  /** Every batch with messages to ordinary channels writes this key. */
+  /** The head key that all ordinary channels share. */
   public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
 
-  /** One that is to be published. */
+  /** A message to publish. */
   public record Message(ByteString channel, ByteString text, boolean isSharded) {}
 
   private MessageLog() {}
 
-  /** The key whose rights are those of a channel. Nothing is stored there. */
+  /**
+   * Returns the key that represents a channel in permission checks. Nothing is stored under this
+   * key.
+   */
   public static ByteString rightsKey(ByteString channel) {
     return RIGHTS_PREFIX.concat(channel);
   }
@@ -58,13 +63,13 @@ public final class MessageLog {
   }
 
   /**
-   * The operations that must come first in the transaction.
+   * Returns the writes that publish the messages. These writes must come first in the transaction.
    *
-   * @param maxValueBytes larger values are cut into pieces
+   * @param maxValueBytes the size above which a value is split into chunks
    */
   public static List<Command> writes(List<Message> messages, int maxValueBytes) {
     Map<ByteString, List<ByteString>> byHead = new LinkedHashMap<>();
-    byHead.put(HEAD, new ArrayList<>()); // the anchor, if it is written
+    byHead.put(HEAD, new ArrayList<>()); // comes first, to become the primary key if it is written
     for (Message message : messages) {
       ByteString head = message.isSharded ? shardedHead(message.channel) : HEAD;
       Collections.addAll(
@@ -80,7 +85,9 @@ public final class MessageLog {
   }
 
   /**
-   * @param messages a channel, its message, the next channel and so on; not empty
+   * Returns the writes for one log.
+   *
+   * @param messages alternating channels and messages; not empty
    */
   private static List<Command> writes(
       ByteString head, List<ByteString> messages, int maxValueBytes) {
@@ -98,16 +105,14 @@ public final class MessageLog {
   }
 
   /**
-   * The messages of one transaction.
+   * The messages that one transaction wrote to one log.
    *
-   * @param revision of the head
-   * @param messages a channel, its message, the next channel and so on
+   * @param revision the revision of the head key
+   * @param messages alternating channels and messages
    */
   record Entry(ByteString head, long revision, List<ByteString> messages) {}
 
-  /**
-   * @param events of whole log entries
-   */
+  /** Extracts the messages from watch events, which must cover complete Raft log entries. */
   static List<Entry> read(List<Event> events) {
     List<Entry> entries = new ArrayList<>();
     for (int i = 0; i < events.size(); i++) {
@@ -127,7 +132,10 @@ public final class MessageLog {
     return event.getType() == Event.EventType.PUT && event.getKv().getKey().equals(key);
   }
 
-  /** Another protocol may have written anything to the key. That is no message. */
+  /**
+   * Decodes a value, or returns an empty list if it is malformed. A client of another protocol may
+   * have written arbitrary bytes to the key.
+   */
   private static List<ByteString> unpack(ByteString packed) {
     try {
       List<ByteString> messages = PackedStrings.unpack(packed);

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's {@code notify-keyspace-events}, which is the value of a key. Only the engine's loop
- * may refresh or change it, but any thread may ask.
+ * This balancer's cached copy of the cluster-wide {@code notify-keyspace-events} setting, which is
+ * stored in a key. Only the engine loop (the event loop that owns the subscriptions) may refresh or
+ * change the setting, but any thread may read it.
  */
 public final class NotificationSetting {
 
@@ -27,25 +28,31 @@ public final class NotificationSetting {
 
   private static final int MAX_BYTES = 64;
 
-  /** Each balancer refreshes it once a second. */
+  /**
+   * The time for a change to reach all balancers, each of which refreshes the setting once per
+   * second.
+   */
   private static final long SPREAD_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
 
   private final KvService router;
   private final TaskLoop loop;
   private Runnable whenChanged = () -> {};
 
-  /** Null while it is not set. */
+  /** The stored flags, or null if the setting is unset. */
   private volatile @Nullable EventFlags stored;
 
   private volatile boolean wantsNotes;
 
-  /** From the first refresh until the first answer. */
+  /** True from the first refresh until the value is known. */
   private volatile boolean isAwaited;
 
   private boolean isKnown;
   private boolean reading;
 
-  /** How often it was changed here. A read from before a change must not undo that. */
+  /**
+   * The number of changes made through this balancer. Keeps a read that started before a change
+   * from undoing it.
+   */
   private long changes;
 
   NotificationSetting(KvService router, TaskLoop loop) {
@@ -57,21 +64,28 @@ public final class NotificationSetting {
     whenChanged = listener;
   }
 
-  /** Whether commits must name their events. */
+  /** Returns whether commits must list their keyspace events in a {@link ChangeNote}. */
   public boolean wantsNotes() {
     return wantsNotes || (isAwaited && hasLevel());
   }
 
+  /**
+   * Returns whether the feature level (the cluster-wide version that enables new formats) supports
+   * the setting.
+   */
   private boolean hasLevel() {
     return router.layout().level() >= Levels.V0_5;
   }
 
-  /** Whether it has been read, or cannot be set at the cluster's level. */
+  /**
+   * Returns whether the value is known, because it has been read or the cluster does not support
+   * the setting yet.
+   */
   boolean isKnown() {
     return isKnown || (router.knowsLevel() && !hasLevel());
   }
 
-  /** Whether they must also say which keys they create. */
+  /** Returns whether commits must also report which keys they create. */
   public boolean wantsNewKeys() {
     return wantsNotes && flags().has(KeyEvent.NEW.flag());
   }
@@ -80,24 +94,30 @@ public final class NotificationSetting {
     return Objects.requireNonNullElse(stored, EventFlags.UNSET);
   }
 
-  /** As CONFIG GET gives it. */
+  /** Returns the value as CONFIG GET reports it. */
   public String text() {
     EventFlags flags = stored;
     return flags == null ? EventFlags.WHILE_UNSET : flags.text();
   }
 
-  /** Whether setting it to this would change nothing. */
+  /** Returns whether the given flags are already in effect. */
   public boolean is(EventFlags wanted) {
     return flags().equals(wanted);
   }
 
-  /** Whether a caller who cannot change it may take this for granted. */
+  /**
+   * Returns whether the requested events are already covered, so that CONFIG SET may succeed for a
+   * client that cannot change the setting.
+   */
   public boolean covers(EventFlags wanted) {
     return wanted.isOn()
         && (wanted.isWithin(EventFlags.WHILE_UNSET) || wanted.isWithin(flags().letters()));
   }
 
-  /** Reads it again. Until the first answer, commits name their events in case they are wanted. */
+  /**
+   * Reads the setting from the cluster. Until the first response, commits list their events in case
+   * notifications are enabled.
+   */
   public void refresh() {
     isAwaited = !isKnown;
     if (reading || !hasLevel()) {
@@ -119,7 +139,10 @@ public final class NotificationSetting {
         });
   }
 
-  /** Gives the write's answer; after a success only when the other balancers should know. */
+  /**
+   * Stores a new value, and returns the write's response. A successful response is delayed until
+   * the other balancers should have read the value.
+   */
   public CompletableFuture<KvAnswer> change(EventFlags wanted) {
     CompletableFuture<KvAnswer> done = new CompletableFuture<>();
     Put.Builder put = Put.newBuilder().setKey(KEY).setValue(ByteString.copyFromUtf8(wanted.text()));

@@ -28,11 +28,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of messages. A connection's {@link Subscriber} runs those without a handler. */
+/**
+ * Redis's pub/sub commands. Commands registered without a handler are executed by the connection's
+ * {@link Subscriber}.
+ */
 public final class PubSubCommands {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the channels used as arguments";
 
+  /**
+   * The feature level (the cluster-wide version that enables new formats) that sharded channels
+   * require.
+   */
   private static final CommandTrait SHARDED_LEVEL = new CommandTrait.Level(Levels.V0_5);
 
   private PubSubCommands() {}
@@ -195,8 +202,8 @@ public final class PubSubCommands {
   }
 
   /**
-   * What a subscriber gets instead of a command's usual reply in RESP2, where it could not tell
-   * that from a message. Null if the command runs as usual.
+   * Returns the reply that a subscribed RESP2 client gets instead of the command's usual reply,
+   * which it could not distinguish from a message. Returns null if the command runs as usual.
    */
   public static @Nullable Reply whileSubscribed(CommandSpec command, List<ByteString> arguments) {
     String name = command.name();

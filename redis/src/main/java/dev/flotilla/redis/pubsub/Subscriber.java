@@ -17,48 +17,58 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The subscriptions of one connection. It is confined to the engine's loop. */
+/**
+ * The pub/sub subscriptions of one connection. Before a subscription starts or ends, the {@link
+ * Broker} catches up: it delivers all previously published messages. A subscriber is confined to
+ * the engine loop (the one event loop that owns the state shared by all Redis connections).
+ */
 public final class Subscriber {
   public static final long MAX_UNREAD_BYTES = 32 << 20;
 
-  /** How long a subscription waits for the groups. */
+  /** How long a new subscription waits for unavailable Raft groups. */
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Why a subscriber is disconnected. */
+  /** The reason for disconnecting a subscriber. */
   public enum Fault {
     MISSED_MESSAGES,
     TOO_MUCH_UNREAD,
     RIGHT_LOST,
-    /** A subscription has waited in vain. An error would leave its client deaf, or end it. */
+    /**
+     * A subscription could not be started in time. After an error reply, the client would either
+     * keep listening without a subscription or terminate.
+     */
     NOT_BEGUN
   }
 
-  /** What a subscriber needs of its connection. */
+  /** The operations that a subscriber needs from its connection. */
   public interface Connection {
-    /** Checks the client's current rights. */
+    /** Returns whether the client's current permissions allow reading the keys. */
     boolean mayRead(KeyInterval keys);
 
-    /** Reports that a subscription lacked the right to this key or range. */
+    /** Reports that a subscription was denied for lack of permission on this key or key prefix. */
     void denied(ByteString key);
 
-    /** Sends something that answers no command. */
+    /** Sends an out-of-band push message. */
     void push(Reply reply);
 
-    /** Reports that the oldest change waits for a group, perhaps for long. */
+    /**
+     * Reports that the oldest pending change is waiting for a Raft group, possibly for a long time.
+     */
     void waiting();
 
-    /** Closes the connection. Changes that are under way get no reply. */
+    /** Closes the connection. Pending changes get no reply. */
     void disconnect(Fault fault);
   }
 
   /**
    * A SUBSCRIBE, an UNSUBSCRIBE, or one of their variants.
    *
-   * @param number counts the connection's commands
-   * @param lastReceived the number of the last command that had arrived when this one started
-   * @param answer gets the last confirmation or an error. Earlier confirmations are pushed
+   * @param number the command's sequence number on its connection
+   * @param lastReceived the sequence number of the last command that had arrived when this one
+   *     started
+   * @param answer receives the last confirmation or an error; earlier confirmations are pushed
    */
   public record Change(
       CommandSpec spec,
@@ -87,15 +97,22 @@ public final class Subscriber {
   private int sharded;
   private boolean closed;
 
-  /** The numbers of the running command, and of the last one that its connection has received. */
+  /** The sequence number of the running command. */
   private long running;
 
+  /** The sequence number of the last command that the connection has received. */
   private long received;
 
-  /** While the feed has just caught up, the last command that had arrived before it began to. */
+  /**
+   * The sequence number of the last command that had arrived before the latest catch-up started.
+   * Nonzero only during the callback of a successful catch-up.
+   */
   private long caughtUpFor;
 
-  /** Any thread may create a subscriber. It has no effect before its first change. */
+  /**
+   * Creates a subscriber. Any thread may call this constructor, because it does not modify the
+   * broker.
+   */
   public Subscriber(Broker broker, Connection connection) {
     this.broker = broker;
     this.connection = connection;
@@ -109,7 +126,7 @@ public final class Subscriber {
     return topics;
   }
 
-  /** Applies a change after the earlier ones. */
+  /** Queues a change, to be applied after all earlier ones. */
   public void submit(Change change) {
     received = change.lastReceived;
     changes.add(change);
@@ -175,7 +192,7 @@ public final class Subscriber {
           }
           if (caughtUp) {
 
-            Reply late = refusal(named); // others may have taken the room meanwhile
+            Reply late = refusal(named); // other clients may have used up the memory meanwhile
             answer.accept(late != null ? late : confirm(kind, named, this::add));
           } else if (broker.loop.nanoTime() - deadlineNanos < 0) {
             connection.waiting();
@@ -187,12 +204,13 @@ public final class Subscriber {
   }
 
   /**
-   * Commands that have arrived together share one read. Celery sends hundreds without waiting, and
-   * would miss a result if its SUBSCRIBE began only after a read for each of them.
+   * Waits for the broker to catch up, which costs a read from the cluster. Commands that arrived
+   * together share one read: Celery pipelines hundreds of them, and would miss a task result if its
+   * SUBSCRIBE had to wait for one read per command.
    */
   private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> then) {
     if (changing.getFirst().isSharded()) {
-      broker.catchUp(changing, false, then); // each slot has a log of its own
+      broker.catchUp(changing, false, then); // not shared: each slot has a separate message log
       return;
     }
     if (running <= caughtUpFor && !withKeyEvents) {
@@ -244,7 +262,9 @@ public final class Subscriber {
     }
   }
 
-  /** Applies a change to each topic, pushes the confirmations, and returns the last one instead. */
+  /**
+   * Applies a change to each topic. Pushes all confirmations except the last, which is returned.
+   */
   private Reply confirm(Reply kind, List<Topic> named, Consumer<Topic> change) {
     List<Reply> confirmations = new ArrayList<>(named.size());
     for (Topic topic : named) {
@@ -282,7 +302,10 @@ public final class Subscriber {
   }
 
   /**
-   * @param about a key that the message names. A caller who may not read it is not told
+   * Delivers a message, or disconnects the client if it has lost permission for the channel.
+   *
+   * @param about the key that the message reveals, if any; a client that may not read this key does
+   *     not get the message
    */
   void receive(Reply message, ByteString rightsKey, @Nullable ByteString about) {
     if (closed) {
@@ -306,7 +329,7 @@ public final class Subscriber {
     }
   }
 
-  /** Ends all subscriptions without a word. */
+  /** Ends all subscriptions without notifying the client. */
   public void close() {
     closed = true;
 

@@ -23,9 +23,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a channel's subscribers at all balancers, because socket.io waits for as many answers as
- * that count says. Each balancer keeps its own counts in a key that expires, and reads those of the
- * others when it is asked. One that is alone does neither. Thread-safe.
+ * Counts a channel's subscribers across all balancers, because socket.io waits for as many
+ * responses as PUBSUB NUMSUB reports. Each balancer stores its counts in a key with a TTL, and
+ * reads the other balancers' keys on demand. A balancer without peers does neither. Thread-safe.
  */
 public final class SubscriberCensus {
   /** The hash tag keeps these keys in one group. */
@@ -33,7 +33,10 @@ public final class SubscriberCensus {
 
   private static final int MAX_BALANCERS = 256;
 
-  /** So long the subscribers of a balancer that has died still count. */
+  /**
+   * The TTL of the stored counts, which is how long the subscribers of a dead balancer are still
+   * counted.
+   */
   private static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -44,12 +47,12 @@ public final class SubscriberCensus {
   private final Subscriptions own;
   private final MergingScan scan;
 
-  /** Empty until it has company. */
+  /** The key for this balancer's counts. Empty until another balancer is known. */
   private ByteString key = ByteString.EMPTY;
 
   private boolean hasCompany;
 
-  /** What its key holds; null after a write that may have failed. */
+  /** The value last written to {@link #key}, or null if that write may have failed. */
   private @Nullable ByteString stored = ByteString.EMPTY;
 
   private long storedNanos;
@@ -67,7 +70,8 @@ public final class SubscriberCensus {
   }
 
   /**
-   * Stores this balancer's counts if they have changed, or will soon expire. Call it once a second.
+   * Stores this balancer's counts if they have changed or will soon expire. Must be called once per
+   * second.
    *
    * @param othersExist whether any other balancer is known
    */
@@ -106,7 +110,10 @@ public final class SubscriberCensus {
     stored = counts;
   }
 
-  /** What a count should wait for, which takes a second at most; or null. */
+  /**
+   * Reads the other balancers' counts if the cached ones are stale. Returns a future that completes
+   * within one second, or null if no read is needed.
+   */
   public synchronized @Nullable CompletableFuture<?> refresh() {
     if (reading == null && hasCompany && loop.nanoTime() - readNanos >= FRESH_NANOS) {
       CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -121,7 +128,10 @@ public final class SubscriberCensus {
     return reading;
   }
 
-  /** After a failure the last counts stay, for as long as their keys would. */
+  /**
+   * Updates the cached counts. After a failed read, the previous counts are kept for as long as
+   * their keys would live.
+   */
   private synchronized void take(@Nullable KvAnswer answer) {
     reading = null;
     if (answer instanceof KvAnswer.Keys page) {
@@ -141,7 +151,7 @@ public final class SubscriberCensus {
     return ofOthers.getOrDefault(topic, 0L);
   }
 
-  /** Each name is followed by its count, which is negative for a sharded channel. */
+  /** Encodes each channel name followed by its count, which is negated for a sharded channel. */
   private static ByteString pack(Map<Topic, Integer> counts) {
     List<ByteString> strings = new ArrayList<>();
     counts.forEach((topic, count) ->
@@ -155,7 +165,7 @@ public final class SubscriberCensus {
     try {
       strings = PackedStrings.unpack(packed);
     } catch (IllegalArgumentException notCounts) {
-      return; // another protocol may have written anything to the key
+      return; // a client of another protocol may have written arbitrary bytes to the key
     }
     for (int i = 0; i + 1 < strings.size(); i += 2) {
       long count = Integers.parse(strings.get(i + 1)).orElse(0);

@@ -15,8 +15,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has subscribed to what at this balancer. Only the engine's loop changes it. Scripts count
- * subscribers on other threads, so changes and counts hold the monitor.
+ * The index from channels and patterns to their subscribers at this balancer. Only the engine loop
+ * (the one event loop that owns the state shared by all Redis connections) modifies the index.
+ * Scripts count subscribers on other threads, so modifications and counts are synchronized.
  */
 final class Subscriptions implements Channels {
   private static final Reply MESSAGE = Reply.bulk("message");
@@ -24,7 +25,10 @@ final class Subscriptions implements Channels {
 
   private static final Reply SHARDED_MESSAGE = Reply.bulk("smessage");
 
-  /** What a stored count takes at most, with the two lengths. */
+  /**
+   * The maximum encoded size of a count, including the length prefixes of the count and of its
+   * channel name.
+   */
   private static final int COUNT_BYTES = 12;
 
   private record Audience(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
@@ -33,10 +37,10 @@ final class Subscriptions implements Channels {
   private final Map<ByteString, Audience> patterns = new LinkedHashMap<>();
   private final Map<ByteString, Audience> sharded = new LinkedHashMap<>();
 
-  /** The number of subscriptions, by the head of the log that has their messages. */
+  /** The number of subscriptions per {@link MessageLog}, keyed by the log's head (first) key. */
   private final Map<ByteString, Integer> byHead = new LinkedHashMap<>();
 
-  /** It counts those of the other balancers. */
+  /** Counts the subscribers at the other balancers. */
   final SubscriberCensus census;
 
   private long bytes;
@@ -46,7 +50,10 @@ final class Subscriptions implements Channels {
     census = new SubscriberCensus(router, loop, this);
   }
 
-  /** The subscribers of each channel. Of each kind, the oldest that fit half of the bytes. */
+  /**
+   * Returns the number of subscribers per channel, limited to an encoded size of {@code maxBytes}.
+   * Ordinary and sharded channels each get half of that size, oldest channels first.
+   */
   synchronized Map<Topic, Integer> counts(int maxBytes) {
     Map<Topic, Integer> counts = new LinkedHashMap<>();
     for (Topic.Kind kind : List.of(Topic.Kind.CHANNEL, Topic.Kind.SHARDED_CHANNEL)) {
@@ -54,7 +61,7 @@ final class Subscriptions implements Channels {
       for (Map.Entry<ByteString, Audience> each :
           (kind == Topic.Kind.CHANNEL ? channels : sharded).entrySet()) {
         if (each.getKey().size() > maxBytes / 8) {
-          continue; // it would hide many others
+          continue; // such a long name would displace many other channels
         }
         room -= each.getKey().size() + COUNT_BYTES;
         if (room < 0) {
@@ -66,7 +73,10 @@ final class Subscriptions implements Channels {
     return counts;
   }
 
-  /** It holds no monitor while it asks the census, which calls this class with its own. */
+  /**
+   * Returns the cluster-wide subscriber count. This method is not synchronized, to avoid a
+   * deadlock: {@link SubscriberCensus} calls this class while holding its own monitor.
+   */
   @Override
   public long subscribersEverywhere(ByteString channel, boolean isSharded) {
     return isSharded
@@ -121,7 +131,10 @@ final class Subscriptions implements Channels {
     return byHead.containsKey(head);
   }
 
-  /** Those with sharded channels, or else those with ordinary channels or patterns. */
+  /**
+   * Returns the subscribers of sharded channels if {@code ofSharded} is true, and otherwise those
+   * of ordinary channels and patterns.
+   */
   List<Subscriber> all(boolean ofSharded) {
     Set<Subscriber> all = new LinkedHashSet<>();
     (ofSharded ? List.of(sharded) : List.of(channels, patterns))
@@ -130,6 +143,8 @@ final class Subscriptions implements Channels {
   }
 
   /**
+   * Delivers a message to the subscribers of the channel and of all matching patterns.
+   *
    * @param about the stored key that the message reveals, if any
    */
   void deliver(ByteString channel, ByteString message, @Nullable ByteString about) {
@@ -137,7 +152,8 @@ final class Subscriptions implements Channels {
     if (direct != null) {
       send(direct, channel, about, List.of(MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
     }
-    // A subscriber that is disconnected leaves the maps, so the matches are found first.
+    // Collect the matches first, because delivery may disconnect a subscriber, which modifies the
+    // maps.
     List<Map.Entry<ByteString, Audience>> matches = new ArrayList<>(0);
     for (Map.Entry<ByteString, Audience> pattern : patterns.entrySet()) {
       if (pattern.getValue().matcher.test(channel)) {

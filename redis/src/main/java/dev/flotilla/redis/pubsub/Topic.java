@@ -5,7 +5,7 @@ import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.syntax.Glob;
 import java.util.function.Predicate;
 
-/** What one subscription names. */
+/** The channel, pattern or sharded channel that a client subscribes to. */
 record Topic(ByteString name, Kind kind) {
 
   enum Kind {
@@ -24,7 +24,7 @@ record Topic(ByteString name, Kind kind) {
 
   static final int MAX_NAME_BYTES = 4096;
 
-  /** About what a subscription takes beyond its name. */
+  /** The estimated memory of a subscription, excluding its name. */
   private static final int OVERHEAD_BYTES = 256;
 
   boolean isPattern() {
@@ -35,7 +35,7 @@ record Topic(ByteString name, Kind kind) {
     return kind == Kind.SHARDED_CHANNEL;
   }
 
-  /** The first key of the log that carries its messages. */
+  /** Returns the first key of the {@link MessageLog} that carries this topic's messages. */
   ByteString head() {
     return isSharded() ? MessageLog.shardedHead(name) : MessageLog.HEAD;
   }

@@ -10,8 +10,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest unconfirmed SUBSCRIBE or UNSUBSCRIBE of each topic. Libraries such as redis-py do not
- * wait for the confirmation, and rely on a later PUBLISH of another connection not being faster.
+ * Tracks the latest unconfirmed SUBSCRIBE or UNSUBSCRIBE of each topic, so that PUBLISH can wait
+ * for it. Libraries such as redis-py do not wait for the confirmation, and assume that a later
+ * PUBLISH on another connection cannot overtake the change.
  */
 final class UnconfirmedChanges {
   private record Pending(Predicate<ByteString> matcher, CompletableFuture<Boolean> done) {}
@@ -21,7 +22,7 @@ final class UnconfirmedChanges {
 
   private final Map<ByteString, Pending> sharded = new HashMap<>();
 
-  /** Returns what ends the change. */
+  /** Registers a pending change, and returns the action that marks it as finished. */
   Runnable begin(List<Topic> topics) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     for (Topic topic : topics) {
@@ -44,7 +45,10 @@ final class UnconfirmedChanges {
     };
   }
 
-  /** Completes with the changes that concern a channel now. Null if there is none. */
+  /**
+   * Returns a future that completes when the changes currently pending for a channel have finished,
+   * or null if there are none.
+   */
   @Nullable CompletableFuture<?> of(ByteString channel) {
     Pending direct = channels.get(channel);
     CompletableFuture<?> all = direct == null ? null : direct.done;

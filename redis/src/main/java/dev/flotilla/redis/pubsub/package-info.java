@@ -1,14 +1,15 @@
 /**
- * Publishing and subscribing.
+ * Publish/subscribe and keyspace notifications, implemented with watches on stored keys.
  *
- * <p>A message is a write in its batch's transaction ({@link
- * dev.flotilla.redis.pubsub.MessageLog}), so it is sent if and only if its MULTI or script takes
- * effect. Each balancer with subscribers watches those writes, so all see one order. SUBSCRIBE and
- * UNSUBSCRIBE first wait until the watch has delivered all messages that were acknowledged before
- * them. A subscriber that may have missed a message is disconnected.
+ * <p>As in a transactional outbox, a message is written by the transaction that commits its batch
+ * of commands ({@link dev.flotilla.redis.pubsub.MessageLog}), so it is sent if and only if its
+ * MULTI or script takes effect. Each balancer with subscribers watches those writes, so all
+ * balancers see the same order. SUBSCRIBE and UNSUBSCRIBE first wait until the watch has delivered
+ * all previously acknowledged messages. A subscriber that may have missed a message is
+ * disconnected.
  *
- * <p>While keyspace notifications are on, each write carries the names of its events as a
- * <i>note</i>, which its group hands to watches unread.
+ * <p>While keyspace notifications are enabled, each write lists its events in a <i>note</i>: an
+ * attachment that the Raft group forwards to watches without interpreting it.
  */
 @NullMarked
 package dev.flotilla.redis.pubsub;

@@ -19,25 +19,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether full quotas refuse one job: a command, a MULTI or a script.
+ * Tracks how much data one job (a command, a MULTI or a script) adds, and decides whether a full
+ * storage quota rejects it. The rules let the workers of a task queue keep draining it while
+ * producers are rejected.
  *
- * <p>A job that adds no bytes always passes. So does a job that consumes a queue under the quota,
- * whatever it stores besides: producers are refused, so there is only so much to consume. Any other
- * removal, such as trimming a list after pushing to it, can be repeated for ever. It therefore
- * excuses growth only until the quota is overfull.
+ * <p>A job that adds no bytes is always accepted. So is a job that consumes from a queue under the
+ * quota, whatever else it stores: producers are rejected, so the amount to consume is finite. Any
+ * other removal, such as trimming a list after pushing to it, can be repeated indefinitely. Such a
+ * removal therefore permits growth only until the quota is <i>overfull</i> (at 1.5 times its
+ * limit).
  *
- * <p>A move on a cycle of queues ({@link QueueFlows}) can be repeated for ever too. But any queue
- * that retries its jobs has such a cycle, so this move may still add a worker's bookkeeping.
+ * <p>Moving elements around a cycle of queues ({@link QueueFlows}) can also be repeated
+ * indefinitely. But every queue that retries its tasks has such a cycle, so such a move may still
+ * add a worker's bookkeeping data.
  */
 public final class JobGrowth {
-  /** The groups whose commands remove whole keys rather than elements. */
+  /** The command groups that remove whole keys rather than elements. */
   private static final Set<CommandGroup> ON_WHOLE_KEYS =
       EnumSet.of(CommandGroup.GENERIC, CommandGroup.STRING, CommandGroup.SERVER);
 
-  /** What a job may add for each element that it moves on a cycle. */
+  /** The bytes that a job may add for each element that it moves within a cycle of queues. */
   private static final int BOOKKEEPING_BYTES = 2 << 10;
 
-  /** Each source costs a search, so further sources of a job are not followed. */
+  /** The maximum number of source queues examined per job, because each costs a graph search. */
   private static final int MAX_SOURCES = 16;
 
   private static final int MAX_LOCK_BYTES = 256;
@@ -45,24 +49,30 @@ public final class JobGrowth {
 
   private boolean removes;
 
-  /** The collections out of which a command has taken elements. */
+  /** The collections from which a command has removed elements. */
   private final Set<ByteString> shortened = new LinkedHashSet<>();
 
   /** The streams whose consumer groups have changed. */
   private final Set<ByteString> consumedStreams = new LinkedHashSet<>();
 
-  /** By key, the overhead that reordering has added, as when rotating a list splits a page. */
+  /**
+   * The storage overhead that reordering has added to each key, as when rotating a list splits a
+   * B+tree page.
+   */
   private final Map<ByteString, Long> reorderedBytes = new LinkedHashMap<>();
 
-  /** Whether the job has deleted a string with a TTL, as a worker does with the lock of its job. */
+  /**
+   * Whether the job has deleted a short string with a TTL, as a worker does to release the lock on
+   * its task.
+   */
   private boolean releasesLock;
 
-  /** By the prefix of the quota, and then by key. */
+  /** The changes, indexed by the quota's key prefix and then by key. */
   private final Map<ByteString, Map<ByteString, Change>> changes = new LinkedHashMap<>();
 
-  /** What the whole job has added to one key. The numbers are negative if it has removed more. */
+  /** The job's net change to one key. Negative numbers mean that it removed more than it added. */
   private record Change(@Nullable Item after, long keys, long bytes, long elements) {
-    /** Whether a string has grown that is neither a lock nor a counter. */
+    /** Returns whether the key is a string that has grown and is neither a lock nor a counter. */
     boolean storesValue() {
       return bytes > 0
           && after != null
@@ -73,13 +83,17 @@ public final class JobGrowth {
     }
   }
 
-  /** Records what a command that makes room has done to a key. Null stands for an absent key. */
+  /**
+   * Records the effect on a key of a command that can free space. A null item means that the key is
+   * absent.
+   */
   public void noteRemoval(
       CommandSpec command, ByteString key, @Nullable Item before, @Nullable Item after) {
     if (Objects.equals(valueOf(before), valueOf(after))) {
       return;
     }
-    // A field's new deadline removes nothing, so it must not excuse the rest of its job.
+    // Setting a hash field's TTL removes nothing, so it must not permit growth by the rest of the
+    // job.
     removes |= command.group() != CommandGroup.HASH || lengthOf(after) < lengthOf(before);
     releasesLock |= after == null && isLock(before);
     if (before == null || ON_WHOLE_KEYS.contains(command.group())) {
@@ -95,15 +109,19 @@ public final class JobGrowth {
     }
   }
 
-  /** Whether the job has removed any key or element, which is enough unless a quota is overfull. */
+  /**
+   * Returns whether the job has removed any key or element, in which case only an overfull quota
+   * can reject it.
+   */
   public boolean removes() {
     return removes;
   }
 
   /**
-   * Records what the whole job has done to a key under the full quota with this prefix.
+   * Records the job's net change to a key under the full quota with the given prefix.
    *
-   * @param unreadBytes of a large string that {@code before} stands for without holding it
+   * @param unreadBytes the size of the previous value, if that is a large string that was not
+   *     loaded into {@code before}
    */
   public void add(
       ByteString prefix,
@@ -119,13 +137,15 @@ public final class JobGrowth {
         .put(key, new Change(after, keys, bytes, lengthOf(after) - lengthOf(before)));
   }
 
-  /** The prefix of the first quota that refuses the job; null if the job passes. */
+  /**
+   * Returns the key prefix of the first quota that rejects the job, or null if the job is accepted.
+   */
   public @Nullable ByteString refusingQuota(QueueFlows flows) {
     for (var quota : changes.entrySet()) {
       Map<ByteString, Change> counted = quota.getValue();
       removeStalledCheck(counted);
       QuotaGrowth growth = sumOf(counted);
-      // The flows must also learn of the moves that add nothing.
+      // isWorkerStep comes first, because it must also record the moves that add no bytes.
       if (!isWorkerStep(counted, growth, flows)
           && QuotaRules.addsBytes(growth)
           && !QuotaRules.onlyRenames(growth)) {
@@ -136,8 +156,9 @@ public final class JobGrowth {
   }
 
   /**
-   * Bull and BullMQ recover the jobs of dead workers with a script that takes a lock, and copies
-   * the IDs of the active jobs into a set. Only the two names tell that from a producer's write.
+   * Exempts the writes with which Bull and BullMQ recover the tasks of dead workers. Their script
+   * takes a lock, and copies the IDs of the active tasks into a set. Only the names of these two
+   * keys distinguish that from a producer's write.
    */
   private static void removeStalledCheck(Map<ByteString, Change> counted) {
     counted.entrySet().stream()
@@ -160,7 +181,8 @@ public final class JobGrowth {
   }
 
   /**
-   * Whether the job drains a queue, or adds only bookkeeping while it moves elements on a cycle.
+   * Returns whether the job drains a queue, or adds only bookkeeping data while it moves elements
+   * within a cycle of queues.
    */
   private boolean isWorkerStep(
       Map<ByteString, Change> counted, QuotaGrowth growth, QueueFlows flows) {
@@ -180,11 +202,12 @@ public final class JobGrowth {
         drains |= !flows.addAndFindCycle(each.getKey(), targets);
       }
       if (isShorter) {
-        // An element doubles in a sorted set, which stores it in two trees.
+        // An element's size doubles when it moves to a sorted set, which stores it in two trees.
         allowedBytes -= BOOKKEEPING_BYTES * change.elements + 2 * change.bytes;
       }
     }
-    // The end of an attempt stores a result or a stack trace, which may have any size.
+    // A worker that finishes an attempt at a task stores a result or a stack trace, which may have
+    // any size.
     boolean endsAttempt = releasesLock && shortened.stream().anyMatch(counted::containsKey);
     boolean fits = endsAttempt || growth.getNameBytes() + growth.getContentBytes() <= allowedBytes;
     return drains || (fits && counted.values().stream().noneMatch(Change::storesValue));

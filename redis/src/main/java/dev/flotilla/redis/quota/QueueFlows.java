@@ -11,20 +11,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The directed graph of the moves between queues that a balancer has seen under overfull quotas.
- * Elements on a cycle, such as jobs that are retried, can move for ever without draining anything.
- * Recording a move twice changes nothing, so a job may run again. Thread-safe.
+ * A directed graph of the element moves between queue keys that a balancer has seen while their
+ * storage quota was far exceeded. Quota enforcement uses it to detect cycles: elements in a cycle,
+ * such as retried tasks, can move indefinitely without draining any queue. Recording a move is
+ * idempotent, so a command may be re-executed. Thread-safe.
  */
 public final class QueueFlows {
-  /** A larger graph is forgotten. Two rounds through a cycle reveal that cycle again. */
+  /**
+   * The size above which the graph is cleared. A cycle is detected again after two trips around it.
+   */
   private static final int MAX_BYTES = 256 << 10;
 
-  /** An older graph is forgotten too, or a single retried job would stop its queue for good. */
+  /**
+   * The age at which the graph is cleared. Otherwise a single retried task would stall its queue
+   * permanently.
+   */
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final int ENTRY_BYTES = 100;
 
-  /** Only keys that have been a source are nodes, which leaves out the records of single jobs. */
+  /**
+   * The adjacency lists. Only keys that have been a source are vertices, which excludes the keys
+   * that hold the data of individual tasks.
+   */
   private final Map<ByteString, Set<ByteString>> targetsBySource = new LinkedHashMap<>();
 
   private final LongSupplier nanoTime;

@@ -1,4 +1,7 @@
-/** The rule by which a full quota accepts or refuses Redis commands. */
+/**
+ * Storage quota enforcement for Redis commands: decides which commands may still run when a quota
+ * is full.
+ */
 @NullMarked
 package dev.flotilla.redis.quota;
 

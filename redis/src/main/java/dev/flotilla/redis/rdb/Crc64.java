@@ -4,13 +4,19 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** The checksum of files and payloads: Jones's polynomial, reflected, beginning with 0. */
+/**
+ * The CRC-64 checksum of RDB files and DUMP payloads: the Jones polynomial, reflected, with the
+ * initial value 0.
+ */
 final class Crc64 {
   private static final long POLYNOMIAL = 0x95AC9329AC4BC9B5L;
   private static final VarHandle WORDS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /** Slicing-by-8: the 256 entries from {@code 256 * n} are for a byte that n others follow. */
+  /**
+   * The slicing-by-8 lookup tables. The 256 entries starting at {@code 256 * n} are for a byte that
+   * is followed by n more bytes.
+   */
   private static final long[] TABLE = new long[256 * Long.BYTES];
 
   static {

@@ -26,15 +26,21 @@ import dev.flotilla.redis.view.NotReadYet;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands that carry a value in Redis's own format. */
+/** The DUMP and RESTORE commands, which serialize and deserialize a value in Redis's RDB format. */
 public final class DumpCommands {
-  /** The work for one element, beside that for its bytes. */
+  /**
+   * The fixed cost per element that is charged to the command's work budget, in addition to the
+   * element's size.
+   */
   private static final int ELEMENT_WORK = 64;
 
-  /** What an element takes in a page beside its bytes, at least. */
+  /** The minimum storage overhead of an element in a B+tree page. */
   private static final int ELEMENT_BYTES = 2;
 
-  /** A payload and a reply are smaller, so they reach their own limits first. */
+  /**
+   * The memory limit for one consumer group. The size limits of payloads and replies are lower, so
+   * they are reached first.
+   */
   private static final long GROUP_BYTES = 128 << 20;
 
   private DumpCommands() {}
@@ -58,7 +64,7 @@ public final class DumpCommands {
             CommandFlag.WRITE,
             CommandTrait.notifies(KeyEvent.RESTORE),
             CommandFlag.DENYOOM,
-            // A payload may have consumer groups.
+            // A payload may contain consumer groups, which need this cluster-wide feature level.
             new CommandTrait.Level(Levels.V0_5));
   }
 
@@ -79,7 +85,8 @@ public final class DumpCommands {
     context.charge(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
     WholeValue whole = WholeValue.read(context, key, item);
     if (context.limits().isLarge() && item.type() != KeyType.STRING) {
-      context.limits().requireWritable(StoredCollection.storedBytes(item)); // for the payload
+      // accounts for the payload's memory
+      context.limits().requireWritable(StoredCollection.storedBytes(item));
     }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
       whole.elements().forEach(value::add);
@@ -158,11 +165,12 @@ public final class DumpCommands {
               if (code != RdbCodes.STRING) {
                 size[0] += element.bytes() + ELEMENT_BYTES;
                 context.charge(element.bytes() + ELEMENT_WORK);
-                // The first is limited as an element.
+                // The first element is subject only to the per-element size limit.
                 context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
-                  // The decoded elements are held beside the payload and the pages, though briefly.
-                  // The discount lets a plain payload of 64 MiB pass with 1 GiB of memory.
+                  // The decoded elements are briefly in memory together with the payload and the
+                  // B+tree pages. Subtracting a third of the payload's size lets a plain payload of
+                  // 64 MiB fit with 1 GiB of memory.
                   context.limits().requireElements(elements.size(), size[0] - bytes.size() / 3);
                 }
               }

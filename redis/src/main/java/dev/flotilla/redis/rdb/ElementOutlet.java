@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes on the elements of one value. After one that cannot be stored it drops the others, while
- * the reader goes on to the value's end.
+ * Forwards the decoded elements of one RDB value to a consumer. Once an element cannot be stored,
+ * the value is rejected and the remaining elements are dropped, so that the reader can still
+ * advance to the end of the value.
  */
 final class ElementOutlet {
   final RdbLimits limits;

@@ -1,17 +1,17 @@
 package dev.flotilla.redis.rdb;
 
-/** Passes over what no type here can hold. */
+/** Skips the RDB content that Flotilla cannot store: module values, key metadata and arrays. */
 final class ForeignValues {
   private static final String LETTERS =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
   private ForeignValues() {}
 
-  /** Returns the name of the module's type, such as {@code ReJSON-RL}. */
+  /** Skips a module's value, and returns the name of its type, such as {@code ReJSON-RL}. */
   static String skipOfModule(RdbInput in) {
     long id = in.number();
     StringBuilder name = new StringBuilder();
-    // Nine letters of six bits precede ten bits of a version.
+    // The ID consists of nine 6-bit characters followed by a 10-bit version.
     for (int shift = Long.SIZE - 6; shift >= 10; shift -= 6) {
       name.append(LETTERS.charAt((int) (id >>> shift) & 0x3F));
     }
@@ -19,7 +19,7 @@ final class ForeignValues {
     return name.toString();
   }
 
-  /** What modules have attached to the next key. */
+  /** Skips the metadata that modules have attached to the next key. */
   static void skipMetadata(RdbInput in) {
     for (long left = in.length(); left > 0; left--) {
       in.skip(Integer.BYTES);
@@ -39,7 +39,7 @@ final class ForeignValues {
     }
   }
 
-  /** Redis 8.8's sparse array. */
+  /** Skips a sparse array, a type added in Redis 8.8. */
   static void skipArray(RdbInput in) {
     long count = in.length();
     boolean hasCursor = in.number() != 0;

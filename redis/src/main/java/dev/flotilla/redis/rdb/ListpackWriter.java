@@ -4,9 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.syntax.Integers;
 import java.util.OptionalLong;
 
-/** Packs elements into a listpack, the only form in which Redis loads a stream's entries. */
+/**
+ * Encodes elements as a listpack, the only encoding in which Redis loads a stream's entries. Each
+ * element ends with a <i>backlen</i>: its size, stored for backward traversal.
+ */
 final class ListpackWriter {
-  /** Its size, its count and its end. */
+  /** The size of the header (total bytes and element count) plus the terminator. */
   private static final int FRAME_BYTES = Integer.BYTES + Short.BYTES + 1;
 
   private static final int MOST_IN_TWO_BYTES = (1 << 14) - 1;
@@ -53,8 +56,8 @@ final class ListpackWriter {
   }
 
   /**
-   * Whether an element has a size after which Redis 7.0 wants one byte more than Redis 8.8 and
-   * Valkey 9.1. No form suits all of them.
+   * Returns whether an element has a size for which Redis 7.0 expects a backlen one byte longer
+   * than Redis 8.8 and Valkey 9.1 do. No encoding of such an element suits all of them.
    */
   boolean hasDisputedSize() {
     return hasDisputedSize;
@@ -71,7 +74,7 @@ final class ListpackWriter {
     return this;
   }
 
-  /** As one string. */
+  /** Writes the listpack as one RDB string. */
   void writeTo(RdbOutput target) {
     int size = out.held().size() + FRAME_BYTES;
     target

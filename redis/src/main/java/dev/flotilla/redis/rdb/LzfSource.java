@@ -1,8 +1,11 @@
 package dev.flotilla.redis.rdb;
 
-/** Expands a string in LZF bit by bit. It remembers only as much as a reference can reach. */
+/**
+ * A streaming decompressor for the LZF-compressed strings of the RDB format. Only the sliding
+ * window that back-references can reach is kept in memory.
+ */
 final class LzfSource implements RdbInput.Source {
-  /** Three bytes repeat at most 264. */
+  /** The maximum compression ratio: a 3-byte back-reference expands to at most 264 bytes. */
   static final int MAX_RATIO = 88;
 
   private static final int REACH = 8 << 10;
@@ -13,10 +16,10 @@ final class LzfSource implements RdbInput.Source {
   private final byte[] window;
   private long produced;
 
-  // Of the present run.
+  // The bytes remaining in the current run, which is either literal bytes or a back-reference.
   private int left;
 
-  /** 0 = its bytes follow as they are. */
+  /** The distance of the current back-reference, or 0 in a literal run. */
   private int distance;
 
   LzfSource(RdbInput in, long compressedBytes, long size) {

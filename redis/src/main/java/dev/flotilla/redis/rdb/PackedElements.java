@@ -4,17 +4,20 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.syntax.Integers;
 import org.jspecify.annotations.Nullable;
 
-/** The elements of a small collection, which Redis packs into one string in one of four ways. */
+/**
+ * A streaming reader for the compact encodings in which Redis packs a small collection into one RDB
+ * string: listpack, ziplist, intset and zipmap.
+ */
 abstract class PackedElements {
   private static final int END = 0xFF;
   private static final int UNCOUNTED = 0xFFFF;
 
   final RdbInput in;
 
-  /** What the header says; -1 if it does not. */
+  /** The element count from the header, or -1 if the header does not specify one. */
   long announced = -1;
 
-  /** Of the present element, unless that is text. */
+  /** The value of the current element, if it is encoded as an integer. */
   long number;
 
   private long count;
@@ -39,14 +42,17 @@ abstract class PackedElements {
     return new Zipmap(in);
   }
 
-  /** Reads an element. Returns null if it is a {@link #number}. */
+  /** Reads an element. Returns null for an integer, whose value is stored in {@link #number}. */
   abstract @Nullable ByteString read(int maxBytes);
 
   boolean isAtEnd() {
     return in.peek() == END;
   }
 
-  /** After the last element it checks the whole, and must not be called again. */
+  /**
+   * Returns whether another element follows. After the last element, this method validates the
+   * terminator and the count, and must not be called again.
+   */
   final boolean hasNext() {
     if (!isAtEnd()) {
       return true;
@@ -58,7 +64,10 @@ abstract class PackedElements {
     return false;
   }
 
-  /** The next element, cut like {@link RdbInput#string}. */
+  /**
+   * Returns the next element, truncated to {@code maxBytes + 1} bytes so that the caller can detect
+   * an oversized one.
+   */
   final ByteString next(int maxBytes) {
     ByteString text = advance(maxBytes);
     return text == null ? Integers.format(number) : text;
@@ -94,7 +103,10 @@ abstract class PackedElements {
     return in.damaged("a packed element has an unknown form");
   }
 
-  /** Since Redis 7.0, and in all streams. Each element ends with its own size. */
+  /**
+   * The encoding used since Redis 7.0, and by all streams. Each element ends with its own size, the
+   * backlen.
+   */
   private static final class Listpack extends PackedElements {
     Listpack(RdbInput outer) {
       super(outer);
@@ -112,7 +124,7 @@ abstract class PackedElements {
       } else if (first < 0xC0) {
         text = in.bytes(first & 0x3F, maxBytes);
       } else if (first < 0xE0) {
-        // Thirteen bits, with a sign.
+        // A signed 13-bit integer.
         number = ((long) first << Byte.SIZE | in.u8()) << (Long.SIZE - 13) >> (Long.SIZE - 13);
       } else if (first < 0xF0) {
         text = in.bytes((first & 0x0F) << Byte.SIZE | in.u8(), maxBytes);
@@ -127,7 +139,10 @@ abstract class PackedElements {
       return text;
     }
 
-    /** The size has seven bits in each byte. Older servers put a zero before particular sizes. */
+    /**
+     * Validates an element's backlen, which has seven bits per byte. Older servers write a leading
+     * zero byte for certain sizes.
+     */
     private void checkEnd(long size) {
       long said = in.u8();
       for (int more = 0; more < Integer.BYTES && said < size; more++) {
@@ -139,7 +154,7 @@ abstract class PackedElements {
     }
   }
 
-  /** Before Redis 7.0. Each element begins with the size of the one before. */
+  /** The encoding used before Redis 7.0. Each element begins with the size of the previous one. */
   private static final class Ziplist extends PackedElements {
     private static final int LONG_SIZE = 0xFE;
 
@@ -186,7 +201,7 @@ abstract class PackedElements {
     }
   }
 
-  /** Ascending numbers of one width. */
+  /** A set of fixed-width integers in ascending order. */
   private static final class Intset extends PackedElements {
     private final int width;
     private boolean hasBegun;
@@ -217,7 +232,10 @@ abstract class PackedElements {
     }
   }
 
-  /** A hash before Redis 2.6, which all later releases load. A value may have unused room. */
+  /**
+   * The hash encoding used before Redis 2.6, which all later releases still load. A value may be
+   * followed by unused bytes.
+   */
   private static final class Zipmap extends PackedElements {
     private static final int LONG_SIZE = 0xFE;
 

@@ -6,7 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the fields of a hash that have deadlines, and writes the hash in a form that has them.
+ * Collects the expiring fields of a hash, and writes the hash in an RDB encoding that stores an
+ * expiration time per field.
  */
 final class RdbDeadlineWriter implements AutoCloseable {
   private static final int ANY_SIZE = Integer.MAX_VALUE - 1;
@@ -24,9 +25,11 @@ final class RdbDeadlineWriter implements AutoCloseable {
   }
 
   /**
-   * @param persistent the names and values of the other fields, which this form encodes differently
-   *     too
-   * @param count the number of all fields
+   * Writes the whole hash.
+   *
+   * @param persistent the names and values of the fields that do not expire, which must be
+   *     re-encoded as well
+   * @param count the total number of fields
    */
   void writeTo(RdbOutput out, RdbSpool persistent, long count, RdbDialect dialect) {
     if (dialect == RdbDialect.REDIS) {

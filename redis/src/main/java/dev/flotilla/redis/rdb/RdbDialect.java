@@ -1,9 +1,14 @@
 package dev.flotilla.redis.rdb;
 
-/** Redis and Valkey store the deadlines of hash fields in forms that the other refuses. */
+/**
+ * The variant of the RDB format to write. Redis and Valkey encode the expiration times of hash
+ * fields in mutually incompatible ways.
+ */
 public enum RdbDialect {
-  /** Redis 7.4 loads all of it. Without such deadlines, so do Redis 7.0 and Valkey. */
+  /**
+   * Output that Redis 7.4 can load. If no hash field expires, Redis 7.0 and Valkey can load it too.
+   */
   REDIS,
-  /** Only Valkey loads it, from 9.0 on. */
+  /** Output that only Valkey 9.0 or later can load. */
   VALKEY
 }

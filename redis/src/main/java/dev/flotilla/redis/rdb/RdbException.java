@@ -1,8 +1,8 @@
 package dev.flotilla.redis.rdb;
 
 /**
- * The bytes are not in Redis's format. The message names the place, and is a sentence without its
- * full stop.
+ * Thrown when input is not valid RDB data. The message includes the byte offset, and has no
+ * trailing period.
  */
 public final class RdbException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -15,56 +15,59 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an RDB file of Redis or Valkey from its start to its checksum, or several that follow each
- * other. Methods may throw {@link RdbException}.
+ * A streaming reader for an RDB file of Redis or Valkey, or for several concatenated files.
+ * Verifies each file's checksum. Methods may throw {@link RdbException}.
  */
 public final class RdbFileReader {
-  /** So many bytes tell whether something {@linkplain #isRdb is such a file}. */
+  /** The size of the file header, which is enough input for {@link #isRdb}. */
   public static final int HEADER_BYTES = 9;
 
   private static final Pattern HEADER = Pattern.compile("REDIS(00[0-7]\\d)|VALKEY(0[89]\\d)");
   private static final int FIRST_WITH_CHECKSUM = 5;
 
-  /** {@code redis-cli --rdb -} leaves the 40 digits with which a master ends its transfer. */
+  /**
+   * The bytes tolerated after the checksum. {@code redis-cli --rdb -} leaves the 40-digit EOF
+   * marker with which a master ends its transfer.
+   */
   private static final Pattern HARMLESS_END = Pattern.compile("(\\p{XDigit}{40})?[\\s\\x00]*");
 
   private static final int MAX_AUX_BYTES = 64;
   private static final int MAX_END_BYTES = 64 << 10;
 
-  /** What a file holds. */
+  /** A top-level item of an RDB file. */
   public sealed interface Content {}
 
   /**
-   * Its {@linkplain #value value} must be read next.
+   * A key, whose {@linkplain #value value} must be read next.
    *
-   * @param name cut after one byte more than any key may have
-   * @param position of its record in the file
+   * @param name the key's name, truncated to one byte more than the maximum key size
+   * @param position the byte offset of the key's record in the file
    */
   public record Key(
       long database, ByteString name, KeyType type, OptionalLong expiresAtMillis, long position)
       implements Content {}
 
   /**
-   * Functions.
+   * A library of Redis functions.
    *
-   * @param source cut after one byte more than an element may have
+   * @param source the source code, truncated to one byte more than the maximum element size
    */
   public record Library(ByteString source) implements Content {}
 
-  /** Something that belongs to no key, such as the definition of a search index. */
+  /** Module data that belongs to no key, such as the definition of a search index. */
   public record ModuleData(String type) implements Content {}
 
-  /** Signs that the keys of a file are not all of its server's data. */
+  /** An indication that the keys read from a file are not all of the source server's data. */
   public enum Trait {
-    /** The base of an append-only folder, whose later writes are in other files. */
+    /** The file is the base of a multi-part AOF, whose later writes are in other files. */
     AOF_BASE,
-    /** The start of an append-only file of Redis 6 or earlier. */
+    /** The file is the RDB preamble of an AOF from Redis 6 or earlier. */
     AOF_PREAMBLE,
     CLUSTER_SHARD,
     KEY_METADATA,
-    /** KeyDB's expiry times of single members. */
+    /** The file contains KeyDB's expiration times for individual members. */
     MEMBER_EXPIRY,
-    /** Dragonfly's definition of an index. */
+    /** The file contains the definition of a Dragonfly search index. */
     SEARCH_INDEX
   }
 
@@ -79,7 +82,9 @@ public final class RdbFileReader {
   private boolean lacksChecksum;
 
   /**
-   * @param nowMillis fields that have expired by then are left out
+   * Creates a reader, and reads the file header.
+   *
+   * @param nowMillis the current time; hash fields that have already expired are skipped
    */
   public RdbFileReader(InputStream file, RdbLimits limits, long nowMillis) {
     this.in = RdbInput.of(file);
@@ -88,7 +93,7 @@ public final class RdbFileReader {
     this.values = begin(text(in.bytes(HEADER_BYTES, HEADER_BYTES)));
   }
 
-  /** Whether these first bytes are meant as an RDB file's, whatever follows them. */
+  /** Returns whether the bytes start with the magic string of an RDB file. */
   public static boolean isRdb(ByteString start) {
     return text(start).startsWith("REDIS") || text(start).startsWith("VALKEY");
   }
@@ -107,7 +112,10 @@ public final class RdbFileReader {
     return new RdbValueReader(in, version, limits, nowMillis);
   }
 
-  /** Null after the last checksum, and then it must not be called again. */
+  /**
+   * Returns the next item, or null at the end of the input, after which this method must not be
+   * called again.
+   */
   public @Nullable Content next() {
     OptionalLong expiry = OptionalLong.empty();
     while (true) {
@@ -157,22 +165,22 @@ public final class RdbFileReader {
     }
   }
 
-  /** Reads the value of the {@link Key} that {@link #next} has given. */
+  /** Reads the value of the {@link Key} that {@link #next} has just returned. */
   public RdbValue value(Consumer<Element> receiver) {
     return values.read(valueCode, receiver);
   }
 
-  /** How many bytes have been read. */
+  /** Returns the number of bytes read so far. */
   long position() {
     return in.position();
   }
 
-  /** Whether a file that has ended was saved without a checksum. */
+  /** Returns whether any completely read file was saved without a checksum. */
   public boolean lacksChecksum() {
     return lacksChecksum;
   }
 
-  /** Returns the traits of the part that has been read. */
+  /** Returns the traits found so far. */
   public Set<Trait> traits() {
     return traits;
   }
@@ -200,7 +208,7 @@ public final class RdbFileReader {
     }
   }
 
-  /** Returns whether another file follows. */
+  /** Verifies the checksum and any trailing bytes, and returns whether another file follows. */
   private boolean endFile() {
     long computed = in.takeChecksum();
     long stored = version < FIRST_WITH_CHECKSUM ? 0 : in.littleEndian(Long.BYTES);

@@ -8,8 +8,8 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an RDB file in one {@link RdbDialect}. Until {@link #finish} it has no end, so no Redis
- * takes a part of it. Methods may throw {@link UncheckedIOException}.
+ * Writes an RDB file in a given {@link RdbDialect}. Only {@link #finish} writes the EOF marker, so
+ * Redis rejects an incomplete file. Methods may throw {@link UncheckedIOException}.
  */
 public final class RdbFileWriter {
   private static final int HELD_BYTES = 128 << 10;
@@ -34,8 +34,9 @@ public final class RdbFileWriter {
           }
         };
     out = new RdbOutput(summed, HELD_BYTES);
-    // The header leaves before any deadline is known. Redis loads each type that it knows under any
-    // version, and refuses a file with another type.
+    // The version is written before it is known whether any hash field expires. That is safe: Redis
+    // loads every type that it knows regardless of the version, and rejects a file with an unknown
+    // type.
     out.bytes(
         ByteString.copyFromUtf8(
             dialect == RdbDialect.REDIS
@@ -48,8 +49,10 @@ public final class RdbFileWriter {
   }
 
   /**
-   * @param expiresAtMillis 0 = never
-   * @param header null unless the type has one
+   * Writes a key and its value.
+   *
+   * @param expiresAtMillis the expiration time, or 0 if the key does not expire
+   * @param header the collection's metadata, or null if its type has none
    */
   public void key(
       int database,

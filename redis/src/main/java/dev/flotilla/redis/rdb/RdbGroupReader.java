@@ -8,13 +8,14 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Reads one consumer group. Its pending entries come first and without their owners, so they are
- * held until each consumer has named its own.
+ * Reads one consumer group of a stream from RDB data. The group's pending entries come first,
+ * without their owners, so they are buffered until all consumers have listed the entries that they
+ * own.
  */
 final class RdbGroupReader {
   private static final int CHUNK = 1_024;
 
-  // The numbers of a pending entry.
+  // The offsets of a pending entry's fields, which are stored as consecutive longs in a chunk.
   private static final int MILLIS = 0;
   private static final int SEQUENCE = 1;
   private static final int DELIVERED_AT = 2;
@@ -27,7 +28,10 @@ final class RdbGroupReader {
   private final ElementOutlet out;
   private final List<long[]> chunks = new ArrayList<>();
 
-  /** An entry's owner counts from 1. */
+  /**
+   * The consumer names. An entry's {@code OWNER} field is a 1-based index into this list, or 0 if
+   * unassigned.
+   */
   private final List<ByteString> owners = new ArrayList<>();
 
   private int pending;
@@ -40,7 +44,10 @@ final class RdbGroupReader {
   }
 
   /**
-   * @param entriesUpTo estimates what a group has read, which the oldest form does not say
+   * Reads the group, and emits it with its consumers and pending entries.
+   *
+   * @param entriesUpTo estimates the group's entries-read counter from its last delivered ID,
+   *     because the oldest encoding does not store the counter
    */
   void read(ToLongFunction<TreeStream.Id> entriesUpTo) {
     ByteString group = out.string(in);
@@ -56,7 +63,8 @@ final class RdbGroupReader {
       readOwned(name);
     }
     if (code >= RdbCodes.STREAM_WITH_RETURNS) {
-      // Entries that were given back. Redis too shows them with an owner without a name.
+      // Entries released by XNACK have no consumer. Redis also reports them with an empty consumer
+      // name.
       readOwned(ByteString.EMPTY);
     }
     for (int i = 0; i < pending && !out.isRefused(); i++) {

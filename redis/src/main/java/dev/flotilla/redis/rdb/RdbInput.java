@@ -10,19 +10,22 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the numbers and strings of a file, of a payload, or of one string within them. Every method
- * may throw {@link RdbException}.
+ * Reads the primitives of the RDB format (integers, lengths and strings) from a file, a DUMP
+ * payload, or a string nested in either. Every method may throw {@link RdbException}.
  */
 public final class RdbInput {
   private static final int FILE_BUFFER_BYTES = 64 << 10;
   private static final int STRING_BUFFER_BYTES = 8 << 10;
 
-  /** No string is that long, and sums of such lengths do not overflow. */
+  /** A bound that exceeds any real string length, yet keeps sums of lengths from overflowing. */
   private static final long MAX_LENGTH = 1L << 48;
 
-  /** Where the bytes come from. */
+  /** The underlying source of bytes. */
   interface Source {
-    /** Returns how many it has put at the start of the array: at least one, or -1 at the end. */
+    /**
+     * Reads up to {@code wanted} bytes into the start of the array. Returns their number, which is
+     * at least one, or -1 at the end of the input.
+     */
     int read(byte[] into, int wanted) throws IOException;
   }
 
@@ -50,7 +53,9 @@ public final class RdbInput {
   }
 
   /**
-   * @param expandableBytes what its compressed strings may become together
+   * Returns an input that reads the given bytes.
+   *
+   * @param expandableBytes the limit on the total decompressed size of all compressed strings
    */
   static RdbInput of(ByteString bytes, long expandableBytes) {
     RdbInput in = of(bytes, null);
@@ -63,12 +68,12 @@ public final class RdbInput {
     return new RdbInput((into, wanted) -> stream.read(into, 0, wanted), bytes.size(), outer);
   }
 
-  /** How many bytes have been read. */
+  /** Returns the number of bytes read so far. */
   public long position() {
     return beforeBuffer + next;
   }
 
-  /** Of a string or a payload. */
+  /** Returns the size of the string or payload, or {@code Long.MAX_VALUE} for a file. */
   long size() {
     return size;
   }
@@ -77,7 +82,7 @@ public final class RdbInput {
     return next == end && !fill();
   }
 
-  /** An error at the present place of the file or payload. */
+  /** Returns an exception that reports a problem at the current offset of the file or payload. */
   public RdbException damaged(String problem) {
     return outer != null
         ? outer.damaged(problem)
@@ -89,7 +94,7 @@ public final class RdbInput {
     return buffer[next++] & 0xFF;
   }
 
-  /** The next byte, which stays unread. */
+  /** Returns the next byte without consuming it. */
   int peek() {
     requireMore();
     return buffer[next] & 0xFF;
@@ -99,7 +104,7 @@ public final class RdbInput {
     return Long.reverseBytes(bigEndian(bytes)) >>> (Long.SIZE - Byte.SIZE * bytes);
   }
 
-  /** Little-endian too. */
+  /** Reads a signed little-endian integer. */
   long signed(int bytes) {
     return Long.reverseBytes(bigEndian(bytes)) >> (Long.SIZE - Byte.SIZE * bytes);
   }
@@ -112,7 +117,7 @@ public final class RdbInput {
     return value;
   }
 
-  /** An unsigned number of up to 64 bits, in the form of a length. */
+  /** Reads an unsigned integer of up to 64 bits in RDB's length encoding. */
   long number() {
     int first = u8();
     return switch (first >> 6) {
@@ -127,7 +132,10 @@ public final class RdbInput {
     };
   }
 
-  /** The number of the bytes or elements that follow, each of which takes at least a byte. */
+  /**
+   * Reads a count of bytes or elements, and checks that the remaining input has at least one byte
+   * for each.
+   */
   long length() {
     return available(number());
   }
@@ -140,9 +148,10 @@ public final class RdbInput {
   }
 
   /**
-   * A string in any of its forms.
+   * Reads a string in any encoding: raw, integer or LZF.
    *
-   * @param maxBytes a longer one is cut after one more byte, so it is still too long
+   * @param maxBytes the size limit; a longer string is truncated to one byte more, so that the
+   *     caller can detect it
    */
   public ByteString string(int maxBytes) {
     int first = peek();
@@ -157,7 +166,10 @@ public final class RdbInput {
     return expanded.bytes(expanded.size, maxBytes);
   }
 
-  /** A string as a stream, which must be read to its end before this one goes on. */
+  /**
+   * Opens the next string as a nested input, which must be read to its end before this input is
+   * used again.
+   */
   RdbInput open() {
     int first = peek();
     if (first < 0xC0) {
@@ -181,7 +193,7 @@ public final class RdbInput {
     return new RdbInput(new LzfSource(this, compressed, expanded), expanded, this);
   }
 
-  /** So many bytes, which are cut like a {@link #string}. */
+  /** Reads {@code count} raw bytes, and returns at most the first {@code maxBytes + 1} of them. */
   ByteString bytes(long count, int maxBytes) {
     byte[] kept = new byte[(int) Math.min(available(count), maxBytes + 1L)];
     for (int done = 0; done < kept.length; ) {
@@ -204,7 +216,7 @@ public final class RdbInput {
     }
   }
 
-  /** Of the bytes that were read since the last call. */
+  /** Returns the CRC-64 of the bytes read since the previous call. */
   long takeChecksum() {
     long taken = Crc64.update(checksum, buffer, summed, next);
     checksum = 0;

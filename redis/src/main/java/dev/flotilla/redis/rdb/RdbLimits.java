@@ -3,17 +3,18 @@ package dev.flotilla.redis.rdb;
 import java.util.Locale;
 
 /**
- * What bounds the memory of one value.
+ * The limits that bound the memory needed to read or write one RDB value.
  *
- * @param elementBytes of a string, a member, a field, a value, and a stream's entry
- * @param groupBytes of the consumers and pending entries of one consumer group. The format names
- *     each pending entry twice, so a whole group is held.
+ * @param elementBytes the maximum size of a string, a member, a hash field or its value, or a
+ *     stream entry
+ * @param groupBytes the maximum memory for the consumers and pending entries of one consumer group.
+ *     The format lists each pending entry twice, so a whole group must be buffered.
  */
 public record RdbLimits(int elementBytes, long groupBytes) {
-  /** What a pending entry counts towards {@link #groupBytes}. */
+  /** The bytes that a pending entry counts towards {@link #groupBytes}. */
   static final int PENDING_BYTES = 40;
 
-  /** What a consumer counts beside its name. */
+  /** The bytes that a consumer counts towards {@link #groupBytes}, in addition to its name. */
   static final int CONSUMER_BYTES = 256;
 
   String tooLarge() {

@@ -9,9 +9,15 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the numbers and strings of Redis's format. It compresses nothing. */
+/**
+ * Writes the primitives of the RDB format (integers, lengths and strings) to memory or to a stream.
+ * Strings are never compressed.
+ */
 public final class RdbOutput {
-  /** Without a sink, bytes are held in chunks, so that a large payload is never copied whole. */
+  /**
+   * The size of the chunks in which output is kept if there is no sink. Chunks avoid copying a
+   * large payload as a whole.
+   */
   private static final int CHUNK_BYTES = 1 << 20;
 
   private final @Nullable OutputStream sink;
@@ -20,14 +26,16 @@ public final class RdbOutput {
   private int used;
   private ByteString chunks = ByteString.EMPTY;
 
-  /** Holds all its bytes. */
+  /** Creates an output that keeps all bytes in memory. */
   RdbOutput() {
     this(null, CHUNK_BYTES);
   }
 
   /**
-   * @param sink gets the bytes whenever there are too many to hold. If it fails, the method that
-   *     writes throws {@link UncheckedIOException}.
+   * Creates a buffered output.
+   *
+   * @param sink receives the bytes whenever the buffer is full. If the sink fails, the writing
+   *     method throws {@link UncheckedIOException}.
    */
   RdbOutput(@Nullable OutputStream sink, int heldBytes) {
     this.sink = sink;
@@ -54,7 +62,7 @@ public final class RdbOutput {
     return this;
   }
 
-  /** A length, or another unsigned number. */
+  /** Writes an unsigned integer in RDB's length encoding. */
   RdbOutput number(long value) {
     if (value >>> 6 == 0) {
       return u8((int) value);
@@ -88,12 +96,15 @@ public final class RdbOutput {
     return this;
   }
 
-  /** What the sink has not got. It is valid until the next write. */
+  /**
+   * Returns the bytes that have not been flushed to a sink. The result is valid until the next
+   * write.
+   */
   ByteString held() {
     return chunks.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, used));
   }
 
-  /** Of the bytes that are held. */
+  /** Returns the CRC-64 of the buffered bytes. */
   long checksum() {
     long sum = 0;
     for (int at = 0; at < chunks.size(); at += CHUNK_BYTES) {
@@ -103,7 +114,7 @@ public final class RdbOutput {
     return Crc64.update(sum, buffer, 0, used);
   }
 
-  /** Empties the buffer into the sink, or else into a chunk. */
+  /** Flushes the buffer to the sink, or to a new chunk if there is no sink. */
   void drain() {
     try {
       if (sink == null) {

@@ -4,18 +4,24 @@ import com.google.protobuf.ByteString;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What DUMP returns and RESTORE takes: a body, the version of its format, and a checksum. */
+/**
+ * The serialized value that DUMP returns and RESTORE accepts: a body, the RDB version, and a CRC-64
+ * checksum.
+ */
 public final class RdbPayload {
-  /** Redis 7.0's, which all later releases of Redis and Valkey read. */
+  /** The RDB version of Redis 7.0, which all later releases of Redis and Valkey can read. */
   static final int VERSION = 10;
 
-  /** Redis 7.4's, the first with hash fields that expire. */
+  /** The RDB version of Redis 7.4, the first that supports expiring hash fields. */
   static final int VERSION_WITH_DEADLINES = 12;
 
-  /** Valkey counts from here, and gives some of Redis's later codes another meaning. */
+  /**
+   * The first Valkey-specific RDB version. From this version on, some of Redis's newer type codes
+   * and opcodes have different meanings.
+   */
   static final int FIRST_OF_VALKEY = 80;
 
-  /** The code before the source of each library of functions, in a file as in a payload. */
+  /** The opcode that precedes the source of a function library, in both files and payloads. */
   public static final int LIBRARY = 245;
 
   private static final int LAST_VERSION = 98;
@@ -43,8 +49,8 @@ public final class RdbPayload {
   }
 
   /**
-   * Empty if its version or checksum is wrong. A later version is taken, because versions only add
-   * codes, and a reader refuses those that it does not know.
+   * Parses a payload, or returns an empty result if its version or checksum is invalid. Newer
+   * versions are accepted, because they only add type codes, and the reader rejects unknown codes.
    */
   public static Optional<RdbPayload> check(ByteString payload) {
     if (payload.size() < FOOTER_BYTES) {
@@ -63,12 +69,15 @@ public final class RdbPayload {
     return version;
   }
 
-  /** Begins to read the body. */
+  /** Returns an input that reads the body. */
   public RdbInput body() {
     return RdbInput.of(body, MAX_EXPANDED_BYTES);
   }
 
-  /** The same for a reader that limits the memory of what it keeps. */
+  /**
+   * Returns an input like {@link #body}, but with a much higher limit on decompressed bytes. The
+   * caller must limit its own memory use.
+   */
   RdbInput largeBody() {
     return RdbInput.of(body, Integer.MAX_VALUE);
   }

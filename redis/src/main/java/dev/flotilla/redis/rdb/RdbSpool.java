@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds bytes that must follow their count, which is known only after them. Many go to a file.
- * Methods may throw {@link UncheckedIOException}.
+ * Buffers encoded elements until their count is known, because the RDB format puts the count first.
+ * Large contents spill to a temporary file. Methods may throw {@link UncheckedIOException}.
  */
 final class RdbSpool implements AutoCloseable {
   private static final int HELD_BYTES = 4 << 20;
@@ -22,13 +22,16 @@ final class RdbSpool implements AutoCloseable {
   private @Nullable SeekableByteChannel file;
 
   /**
-   * @param files opens an empty file that goes when it is closed; null = all stays in memory
+   * Creates an empty spool.
+   *
+   * @param files opens an empty file that is deleted on close, or is null to keep everything in
+   *     memory
    */
   RdbSpool(@Nullable Supplier<SeekableByteChannel> files) {
     out = files == null ? new RdbOutput() : new RdbOutput(new Overflow(files), HELD_BYTES);
   }
 
-  /** Reads the bytes from their start. Nothing may be written afterwards. */
+  /** Returns an input that reads the spool from its start. Nothing may be written afterwards. */
   RdbInput read() {
     if (file == null) {
       return RdbInput.of(out.held(), 0);

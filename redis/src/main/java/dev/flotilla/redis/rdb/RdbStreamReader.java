@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads a stream: nodes with entries, its counters, and its groups.
+ * Reads a Redis stream from RDB data: the nodes that contain its entries, then its metadata, then
+ * its consumer groups.
  *
- * <p>A node is a listpack. It begins with the numbers of its live and deleted entries, and with the
- * names of fields that its entries may share. Their ids count from the node's.
+ * <p>Each node is a listpack that begins with a <i>master entry</i>: the counts of live and deleted
+ * entries, and the field names that the entries may share. Entry IDs are stored as deltas from the
+ * node's ID.
  */
 final class RdbStreamReader {
   static final int ID_BYTES = 2 * Long.BYTES;
@@ -26,7 +28,7 @@ final class RdbStreamReader {
   private TreeStream.Id last = TreeStream.Id.MIN;
   private long length;
 
-  /** Of the names or the entry that is being read. */
+  /** The size so far of the master entry or stream entry that is being read. */
   private long heldBytes;
 
   RdbStreamReader(RdbInput in, int code, ElementOutlet out) {
@@ -65,7 +67,7 @@ final class RdbStreamReader {
     if (code == RdbCodes.STREAM) {
       return new StreamHeader(lastId, length, TreeStream.Id.MIN);
     }
-    id(in); // of the first entry
+    id(in); // skips the ID of the first entry
     TreeStream.Id maxDeleted = id(in);
     return new StreamHeader(lastId, in.number(), maxDeleted);
   }
@@ -76,7 +78,7 @@ final class RdbStreamReader {
     TreeStream.Id base = rawId(key);
     PackedElements node = PackedElements.listpack(in);
     long lengthAfter = length + node.nextNumber();
-    node.nextNumber(); // Some releases have miscounted the deleted entries.
+    node.nextNumber(); // Ignore the count of deleted entries, which some Redis releases got wrong.
     long nameCount = node.nextNumber();
     List<ByteString> names = new ArrayList<>();
     heldBytes = 0;
@@ -94,7 +96,10 @@ final class RdbStreamReader {
   }
 
   /**
-   * @param names fewer than their count if they are too large
+   * Reads one entry, and emits it unless it is marked as deleted.
+   *
+   * @param names the master entry's field names; fewer than {@code nameCount} if they exceeded the
+   *     size limit
    */
   private void readEntry(
       PackedElements node, TreeStream.Id base, long nameCount, List<ByteString> names) {
@@ -115,7 +120,7 @@ final class RdbStreamReader {
         fields.add(field);
       }
     }
-    node.nextNumber(); // for reading backwards
+    node.nextNumber(); // skips lp-count, which only backward traversal needs
     if ((flags & DELETED) != 0) {
       return;
     }
@@ -128,14 +133,20 @@ final class RdbStreamReader {
     out.add(new Element.Entry(id, fields));
   }
 
-  /** An empty string takes room too. */
+  /**
+   * Adds a string to the current entry's size, and returns whether the entry is still within the
+   * limit. Even an empty string has a cost.
+   */
   private boolean hasRoom(ByteString text) {
     int most = out.limits.elementBytes();
     heldBytes += text.size() > most ? Integer.MAX_VALUE : Math.max(text.size(), Long.BYTES);
     return heldBytes <= (long) most + StoredCollection.ENTRY_EXTRA_BYTES;
   }
 
-  /** What Redis 8.6 remembers to drop repeated entries. Nothing here asks for that. */
+  /**
+   * Skips the idempotent-producer state with which Redis 8.6 drops duplicate entries. Flotilla does
+   * not use it.
+   */
   private void skipProducers() {
     in.number();
     in.number();

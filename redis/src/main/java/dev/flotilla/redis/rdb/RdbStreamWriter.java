@@ -13,7 +13,11 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a stream as {@link RdbStreamReader} describes it, in nodes of Redis's usual size. */
+/**
+ * Writes a Redis stream in the RDB format: its entries in listpack nodes of Redis's default size,
+ * then its metadata, then its consumer groups. {@link RdbStreamReader} describes the layout of a
+ * node.
+ */
 final class RdbStreamWriter implements AutoCloseable {
   private static final int NODE_BYTES = 4 << 10;
 
@@ -35,7 +39,7 @@ final class RdbStreamWriter implements AutoCloseable {
   private boolean isTooLarge;
   private boolean hasDisputedSize;
 
-  // Of the present group.
+  // The state of the current consumer group.
   private final Map<ByteString, Owner> owners = new LinkedHashMap<>();
   private final @Nullable Supplier<SeekableByteChannel> files;
   private @Nullable RdbSpool pending;
@@ -79,7 +83,7 @@ final class RdbStreamWriter implements AutoCloseable {
       for (Element.Field field : entry.fields()) {
         (shares ? packed : packed.add(field.name())).add(field.value());
       }
-      // How many elements of the entry stand before this one.
+      // The lp-count: the number of preceding listpack elements that belong to this entry.
       packed.add(shares ? 3L + fields : 4 + 2L * fields);
     }
     packed.writeTo(rawId(nodes.out.number(RdbStreamReader.ID_BYTES), base));
@@ -149,6 +153,10 @@ final class RdbStreamWriter implements AutoCloseable {
     heldBytes = 0;
   }
 
+  /**
+   * Returns whether a listpack element has a size whose trailing length field (backlen) is encoded
+   * differently by different Redis releases.
+   */
   boolean hasDisputedSize() {
     return hasDisputedSize;
   }

@@ -4,19 +4,21 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a value once all its elements are read.
+ * A summary of an RDB value, available once all its elements have been read and passed to a
+ * consumer.
  *
- * @param elements how many were passed on
- * @param header null unless the type has one
- * @param problem why it cannot be stored, so that the elements passed on are only some of them
- * @param hasExpiredFields whether fields were left out because they have expired
+ * @param elements the number of elements passed to the consumer
+ * @param header the collection's metadata, or null if its type has none
+ * @param problem the reason why the value cannot be stored, in which case the consumer received
+ *     only some elements; otherwise null
+ * @param hasExpiredFields whether expired hash fields were skipped
  */
 public record RdbValue(
     long elements,
     @Nullable CollectionHeader header,
     @Nullable String problem,
     boolean hasExpiredFields) {
-  /** Redis loads no key for such a value. */
+  /** Returns whether the value has no content, in which case Redis does not create its key. */
   public boolean isEmpty() {
     return elements == 0 && header == null;
   }

@@ -12,13 +12,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Reads values in every encoding, element by element. Methods may throw {@link RdbException}. */
+/**
+ * Decodes RDB values of every encoding, and emits their elements one at a time. Methods may throw
+ * {@link RdbException}.
+ */
 final class RdbValueReader {
   private static final int MAX_SCORE_BYTES = 512;
   private static final long MAX_TEMPLATE_BYTES = 32 << 20;
   private static final int TEMPLATE_NAME_BYTES = 64;
 
-  // The two kinds of a list's nodes.
+  // The container types of a quicklist node: a single element, or a listpack.
   private static final int ONE_ELEMENT = 1;
   private static final int PACKED = 2;
 
@@ -27,13 +30,15 @@ final class RdbValueReader {
   private final RdbLimits limits;
   private final long nowMillis;
 
-  /** The names of fields that several hashes share. */
+  /** The hash templates by ID. A template is a list of field names that several hashes share. */
   private final Map<Long, List<ByteString>> templates = new HashMap<>();
 
   private long templateBytes;
 
   /**
-   * @param nowMillis fields that have expired by then are left out
+   * Creates a reader.
+   *
+   * @param nowMillis the current time; hash fields that have already expired are skipped
    */
   RdbValueReader(RdbInput in, int version, RdbLimits limits, long nowMillis) {
     this.in = in;
@@ -42,7 +47,10 @@ final class RdbValueReader {
     this.nowMillis = nowMillis;
   }
 
-  /** {@link KeyType#UNKNOWN} for a value that can only be passed over. */
+  /**
+   * Returns the key type for an RDB type code, or {@link KeyType#UNKNOWN} for an unsupported value
+   * that can only be skipped.
+   */
   KeyType typeOf(int code) {
     if (isValkey ? code > RdbCodes.HASH_WITH_DEADLINES : code == RdbCodes.HASH_WITH_DEADLINES) {
       throw unknown(code);
@@ -210,7 +218,9 @@ final class RdbValueReader {
   }
 
   /**
-   * @param expiresAtMillis 0 or less = never
+   * Emits a hash field unless it has expired.
+   *
+   * @param expiresAtMillis the expiration time, or 0 or less if the field does not expire
    */
   private void add(Element.Field field, long expiresAtMillis, ElementOutlet out) {
     Element.Field timed = field.withExpiry(expiresAtMillis);

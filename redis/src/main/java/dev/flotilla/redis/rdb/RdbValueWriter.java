@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the elements of one value, and then writes it in the plainest form that can hold it.
- * Methods may throw {@link UncheckedIOException}.
+ * Collects the elements of one value, and then writes the value in the simplest RDB encoding that
+ * can represent it. Methods may throw {@link UncheckedIOException}.
  */
 public final class RdbValueWriter implements AutoCloseable {
   private final KeyType type;
@@ -22,7 +22,10 @@ public final class RdbValueWriter implements AutoCloseable {
   private long count;
 
   /**
-   * @param files opens an empty file for what is too large for memory; null = nothing is
+   * Creates a writer for one value.
+   *
+   * @param files opens an empty temporary file for data that is too large for memory, or is null to
+   *     keep everything in memory
    */
   public RdbValueWriter(
       KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> files) {
@@ -32,7 +35,10 @@ public final class RdbValueWriter implements AutoCloseable {
     this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, files) : null;
   }
 
-  /** A stream's groups follow its entries, each with all that is its own. */
+  /**
+   * Adds an element. A stream's entries must come first, and each consumer group must be followed
+   * directly by its consumers and pending entries.
+   */
   public void add(Element element) {
     RdbOutput out = elements.out;
     count++;
@@ -51,23 +57,27 @@ public final class RdbValueWriter implements AutoCloseable {
     }
   }
 
-  /** How many elements were added. */
+  /** Returns the number of elements added. */
   public long count() {
     return count;
   }
 
-  /** Why it cannot be written; null if it can. */
+  /** Returns the reason why the value cannot be written, or null if it can. */
   public @Nullable String problem() {
     return stream == null ? null : stream.problem();
   }
 
-  /** Once it is written: whether the newest servers refuse it, although Redis 7.0 loads it. */
+  /**
+   * Returns whether the value has a listpack element whose trailing length field (backlen) Redis
+   * 7.0 accepts but the newest servers reject. Valid only after the value has been written.
+   */
   public boolean hasDisputedSize() {
     return stream != null && stream.hasDisputedSize();
   }
 
   /**
-   * Whether the value is a hash with expiring fields, which Redis and Valkey encode differently.
+   * Returns whether the value is a hash with expiring fields, which Redis and Valkey encode
+   * differently.
    */
   public boolean hasDeadlines() {
     return deadlines != null;
@@ -88,7 +98,10 @@ public final class RdbValueWriter implements AutoCloseable {
     };
   }
 
-  /** Writes what follows the code, and in a file the key. */
+  /**
+   * Writes the encoded value. The caller must already have written the type code and, in a file,
+   * the key.
+   */
   void writeTo(RdbOutput out, @Nullable CollectionHeader header, RdbDialect dialect) {
     if (deadlines != null) {
       deadlines.writeTo(out, elements, count, dialect);

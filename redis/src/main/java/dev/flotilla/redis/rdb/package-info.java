@@ -1,9 +1,11 @@
 /**
- * Redis's own format of values, as in an RDB file and in the payload of DUMP.
+ * Serialization in Redis's RDB format, as used by RDB files and by the payloads of DUMP and
+ * RESTORE.
  *
- * <p>What is read here are a stranger's bytes. A count only bounds a loop whose every turn takes
- * bytes, a length is compared with a limit before anything is allocated, and compressed and packed
- * strings are read as streams. So a value of any size takes the memory of one element.
+ * <p>All input is untrusted. A declared count only bounds a loop that consumes input in every
+ * iteration, a declared length is checked against a limit before anything is allocated, and
+ * compressed strings and packed encodings such as listpacks are streamed. Reading a value of any
+ * size therefore needs only the memory of one element.
  */
 @NullMarked
 package dev.flotilla.redis.rdb;

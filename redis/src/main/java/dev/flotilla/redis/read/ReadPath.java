@@ -17,17 +17,24 @@ import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Answers read-only commands from one event loop's cache. */
+/**
+ * Serves read-only commands from one event loop's record cache, bypassing the lanes (queues of
+ * commands that share keys and run as one batch). {@link RollCalls} keeps the cache linearizable
+ * with ReadIndex-style quorum checks.
+ */
 public final class ReadPath {
   /** Receives the outcome of reads that were started together, on their event loop. */
   public interface Listener {
     /**
-     * @param replies one for each command
-     * @param changeRevisions maps a key's index among all commands' keys to its revision
+     * Called when the cache has served all the reads.
+     *
+     * @param replies one reply per command
+     * @param changeRevisions maps a key's index among the keys of all commands to the revision of
+     *     its last change
      */
     void answered(List<Reply> replies, IntToLongFunction changeRevisions);
 
-    /** The cache cannot answer the reads, so the caller must run them in a lane. */
+    /** Called when the cache cannot serve the reads, so that the caller must run them in a lane. */
     void missed();
   }
 
@@ -37,7 +44,9 @@ public final class ReadPath {
   private final RandomGenerator random;
 
   /**
-   * @param random must be confined to this event loop
+   * Creates the read path of one event loop.
+   *
+   * @param random a generator that is confined to that loop
    */
   public ReadPath(RollCalls cache, LaneContext lanes, EngineEvents events, RandomGenerator random) {
     this.cache = cache;
@@ -47,9 +56,11 @@ public final class ReadPath {
   }
 
   /**
-   * Starts reads whose rights were checked. The listener may be called before this returns.
+   * Starts reads whose permissions have been checked. The listener may be called before this method
+   * returns.
    *
-   * @param staleAfterNanos if present, allows slightly stale records, but none older than this
+   * @param staleAfterNanos if present, allows slightly stale records, provided that they were
+   *     validated after this time
    */
   public void start(
       List<Invocation> commands, int database, OptionalLong staleAfterNanos, Listener listener) {
@@ -105,7 +116,10 @@ public final class ReadPath {
       return record(index).changeRevision();
     }
 
-    /** The replies, if all commands are GETs of strings, which need no handler. */
+    /**
+     * Returns the replies if all commands are GETs of strings, which need no command handler, and
+     * null otherwise.
+     */
     private @Nullable List<Reply> strings() {
       List<Reply> replies = new ArrayList<>(commands.size());
       int present = 0;

@@ -3,31 +3,33 @@ package dev.flotilla.redis.resp;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** What {@link RespDecoder} has found in a client's bytes. */
+/** A result of {@link RespDecoder}: either a complete command or a kind of invalid input. */
 public sealed interface Decoded {
   /**
-   * A whole command.
+   * A complete command.
    *
-   * @param words its name and arguments; never empty
-   * @param heapBytes about what it takes in memory
+   * @param words the command's name and arguments; never empty
+   * @param heapBytes the command's estimated memory
    */
   record Words(List<ByteString> words, int heapBytes) implements Decoded {}
 
   /**
-   * A command beyond the limits. It is refused at once, and the decoder skips the rest of it.
+   * A command that exceeds a size limit. The command is rejected immediately, and the decoder skips
+   * the rest of it.
    *
-   * @param firstWords the few words from its beginning that have arrived
-   * @param byOneWord whether a single argument is too long, whatever the memory
+   * @param firstWords the first few arguments that have arrived, starting with the command's name
+   * @param byOneWord whether a single argument exceeds the fixed size limit, which more memory
+   *     would not raise
    */
   record Oversized(Reply.Failure error, List<ByteString> firstWords, boolean byOneWord)
       implements Decoded {}
 
-  /** Bytes that are not RESP. The connection gets the error and is closed. */
+  /** Input that is not valid RESP. The error is sent, and the connection is closed. */
   record Malformed(Reply.Failure error) implements Decoded {}
 
   /**
-   * A line of an HTTP request. A web page can make a browser send one whose body holds commands, so
-   * the connection is closed at once.
+   * A line of an HTTP request. A web page can make a browser send a request whose body contains
+   * Redis commands, so the connection is closed immediately.
    */
   record HttpLine() implements Decoded {}
 }

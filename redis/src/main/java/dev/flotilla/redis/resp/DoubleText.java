@@ -4,12 +4,13 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 
-/** Writes doubles in the forms of Redis's replies. */
+/** Formats doubles as Redis does in its replies. */
 public final class DoubleText {
   private static final int DIGITS = 17;
   private static final MathContext PRECISION = new MathContext(DIGITS, RoundingMode.HALF_EVEN);
 
-  // Redis 7.2 needs no exponent for an integer, for decimals, and for trailing zeros up to these.
+  // Redis 7.2 prints a number without an exponent up to these limits on an integer's magnitude, on
+  // decimal places, and on trailing zeros.
   private static final double MAX_INTEGER = 0x1p62;
   private static final int MAX_DECIMALS = 6;
   private static final int MAX_ZEROS = 7;
@@ -17,9 +18,10 @@ public final class DoubleText {
   private DoubleText() {}
 
   /**
-   * The fewest digits that give the same double again, as in Redis 7.2: {@code 3}, {@code 0.1},
-   * {@code 1e+20} or {@code inf}. But where only 7.2 would use an exponent, as for a time with
-   * seven decimals, there is none: a program that cuts a score at its point must keep working.
+   * Returns the shortest text that parses back to the same double, as Redis 7.2 does: {@code 3},
+   * {@code 0.1}, {@code 1e+20} or {@code inf}. Where Redis 7.2 would use an exponent but 7.0 would
+   * not, as for a timestamp with seven decimals, no exponent is used, so that programs that split a
+   * score at the decimal point keep working.
    */
   public static String of(double value) {
     if (value == 0 || !Double.isFinite(value)) {
@@ -34,7 +36,10 @@ public final class DoubleText {
         : scientific(number, 1);
   }
 
-  /** As in Redis 7.0, which is C's {@code %.17g}: {@code 0.10000000000000001} or {@code 1e+17}. */
+  /**
+   * Formats a double as Redis 7.0 does, with C's {@code %.17g}: {@code 0.10000000000000001} or
+   * {@code 1e+17}.
+   */
   public static String withAllDigits(double value) {
     if (value == 0 || !Double.isFinite(value)) {
       return withoutDigits(value);

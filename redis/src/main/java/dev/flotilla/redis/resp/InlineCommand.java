@@ -7,7 +7,10 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A command as people type it: words between blanks, with the quotes and escapes of redis-cli. */
+/**
+ * Parses a Redis inline command: whitespace-separated arguments, with the quoting and escaping
+ * rules of redis-cli.
+ */
 public final class InlineCommand {
   private final ByteString line;
   private final ByteArrayOutputStream word = new ByteArrayOutputStream();
@@ -17,7 +20,10 @@ public final class InlineCommand {
     this.line = line;
   }
 
-  /** Returns the words of a line, or null if a quote is not closed at the end of a word. */
+  /**
+   * Returns the arguments of a line, or null if a quote is unclosed or a closing quote does not end
+   * its argument.
+   */
   public static @Nullable List<ByteString> split(ByteString line) {
     return new InlineCommand(line).words();
   }
@@ -83,7 +89,10 @@ public final class InlineCommand {
     return character == ' ' || (character >= '\t' && character <= '\r');
   }
 
-  /** Returns -1 beyond the end. */
+  /**
+   * Returns the byte at the given offset from the current position, or -1 beyond the end of the
+   * line.
+   */
   private int peek(int ahead) {
     return position + ahead < line.size() ? line.byteAt(position + ahead) & 0xff : -1;
   }

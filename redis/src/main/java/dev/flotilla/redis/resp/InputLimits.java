@@ -1,22 +1,27 @@
 package dev.flotilla.redis.resp;
 
 /**
- * How much a connection may send for one job. The limits grow with the balancer's heap.
+ * The limits on what a connection may send for one job (a command, a MULTI or a script). The limits
+ * grow with the balancer's heap.
  *
- * @param maxBytes the memory of a command, together with an open MULTI and the watched keys
- * @param maxKeys the keys that one command names, or that a connection watches
+ * @param maxBytes the maximum memory of a command, together with an open MULTI and the watched keys
+ * @param maxKeys the maximum number of keys that one command may name, or that a connection may
+ *     watch
  */
 public record InputLimits(int maxBytes, int maxKeys) {
   public static final InputLimits LEAST = new InputLimits(16 << 20, 1 << 17);
 
-  /** Ends the error of each limit that grows with the heap. */
+  /** The suffix of the error message for every limit that grows with the heap. */
   public static final String REMEDY =
       "; to raise the limit, give the balancer more memory, or set -Xmx in FLOTILLA_JAVA_OPTS";
 
-  /** The least memory that a running job needs for each key. */
+  /** The minimum memory that a running job needs per key. */
   private static final int KEY_BYTES = 384;
 
-  /** Leaves a third of a large job's memory for what it reads and writes. */
+  /**
+   * Returns the limits for jobs that may use the given memory, a third of which is left for the
+   * data that they read and write.
+   */
   public static InputLimits forJobsOf(long memoryBytes) {
     return new InputLimits(
         Math.clamp(memoryBytes / 3 * 2, LEAST.maxBytes, 1 << 30),
@@ -24,7 +29,9 @@ public record InputLimits(int maxBytes, int maxKeys) {
   }
 
   /**
-   * @param subject such as "a MULTI may queue"
+   * Returns the error message for exceeding {@link #maxBytes}.
+   *
+   * @param subject the start of the sentence, such as "a MULTI may queue"
    */
   public String tooManyBytes(String subject) {
     return "ERR " + subject + " at most " + (maxBytes >> 20) + " MiB, including overhead" + REMEDY;

@@ -3,7 +3,8 @@ package dev.flotilla.redis.resp;
 import dev.flotilla.proto.level.Levels;
 
 /**
- * The release of Redis whose commands these are. Libraries and scripts choose their features by it.
+ * The Redis version that Flotilla reports to clients. Libraries and scripts use it to decide which
+ * features are available.
  */
 public enum RedisRelease {
   V7_2("7.2.4", 0x07_02_04),
@@ -11,7 +12,7 @@ public enum RedisRelease {
 
   public final String text;
 
-  /** One byte for each part. */
+  /** The version as an integer, with one byte each for major, minor and patch. */
   public final int number;
 
   RedisRelease(String text, int number) {
@@ -19,7 +20,11 @@ public enum RedisRelease {
     this.number = number;
   }
 
-  /** Redis 7.4 promises hash fields that expire, which a cluster stores from level 7 on. */
+  /**
+   * Returns the version to report at a feature level (the cluster-wide version that enables new
+   * formats). Redis 7.4 implies expiring hash fields, which require feature level 7 ({@link
+   * Levels#V0_6}).
+   */
   public static RedisRelease atLevel(int level) {
     return level >= Levels.V0_6 ? V7_4 : V7_2;
   }

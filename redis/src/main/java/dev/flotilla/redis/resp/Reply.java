@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command answers, in the types of RESP3. A command does not know the version that its
- * caller speaks: {@link #in} gives the shape for each. A reply owns its lists and does not copy
- * them.
+ * A command's reply, expressed in RESP3 types. Commands do not know their client's protocol
+ * version: {@link #in} converts a reply for each version. A reply takes ownership of the lists
+ * passed to it, without copying them.
  */
 public sealed interface Reply {
   Reply OK = status("OK");
@@ -20,19 +20,25 @@ public sealed interface Reply {
   Reply EMPTY_BULK = new Bulk(ByteString.EMPTY);
   Reply EMPTY_ARRAY = new Array(List.of());
 
-  /** A line such as {@code OK}. The encoder turns its line breaks into spaces. */
+  /** A simple string such as {@code OK}. The encoder replaces line breaks with spaces. */
   record Status(ByteString text) implements Reply {}
 
-  /** An error. Its text starts with the code, as in {@code ERR syntax error}, and has no dash. */
+  /**
+   * An error. The text starts with the error code, as in {@code ERR syntax error}, and omits RESP's
+   * leading dash.
+   */
   record Failure(ByteString text) implements Reply {}
 
   /** An integer. */
   record Int(long value) implements Reply {}
 
-  /** A binary string. */
+  /** A binary-safe bulk string. */
   record Bulk(ByteString value) implements Reply {}
 
-  /** No value. RESP3 has one null, and RESP2 has two. */
+  /**
+   * A null. RESP3 has a single null, while RESP2 distinguishes a null bulk string from a null
+   * array.
+   */
   enum Null implements Reply {
     BULK,
     ARRAY
@@ -41,37 +47,46 @@ public sealed interface Reply {
   /** An array. */
   record Array(List<? extends Reply> items) implements Reply {}
 
-  /** A map, as key, value, key, value. RESP2 gets that list as an array. */
+  /** A map, stored as alternating keys and values. Sent as a flat array in RESP2. */
   record MapOf(List<? extends Reply> items) implements Reply {}
 
-  /** A set. RESP2 gets an array. */
+  /** A set. Sent as an array in RESP2. */
   record SetOf(List<? extends Reply> items) implements Reply {}
 
-  /** A message that no command asked for. RESP2 gets an array. */
+  /** An out-of-band push message. Sent as an array in RESP2. */
   record Push(List<? extends Reply> items) implements Reply {}
 
-  /** A double. RESP2 gets its {@link DoubleText} as a string. */
+  /** A double. Sent as a bulk string in RESP2, formatted by {@link DoubleText}. */
   record Real(double value) implements Reply {}
 
-  /** A boolean. RESP2 gets 1 or 0. */
+  /** A boolean. Sent as 1 or 0 in RESP2. */
   record Bool(boolean value) implements Reply {}
 
-  /** An integer of any size, as its digits. RESP2 gets a string. */
+  /** An integer of any size, in decimal digits. Sent as a bulk string in RESP2. */
   record BigNumber(ByteString digits) implements Reply {}
 
-  /** Text with a format of three ASCII letters, such as {@code txt}. RESP2 gets a string. */
+  /**
+   * A verbatim string, whose format is three ASCII letters such as {@code txt}. Sent as a bulk
+   * string in RESP2.
+   */
   record Verbatim(String format, ByteString text) implements Reply {}
 
-  /** A list of first, second, first, second: flat in RESP2, and as arrays of two in RESP3. */
+  /**
+   * A flattened list of pairs. Sent as a flat array in RESP2, and as an array of two-element arrays
+   * in RESP3.
+   */
   record Pairs(List<? extends Reply> items) implements Reply {}
 
-  /** A reply whose two shapes differ in any other way. */
+  /**
+   * A reply with an explicit form for each protocol version, for differences that the other types
+   * cannot express.
+   */
   record Versioned(Reply resp2, Reply resp3) implements Reply {}
 
   /**
-   * Returns this reply as a caller of that version sees it; the items inside it are not converted.
-   * The result is never {@link Pairs} or {@link Versioned}. For RESP2 it is a {@link Status},
-   * {@link Failure}, {@link Int}, {@link Bulk}, {@link Null} or {@link Array}.
+   * Converts a reply to the types of a protocol version, without converting nested items. The
+   * result is never {@link Pairs} or {@link Versioned}. For RESP2 it is a {@link Status}, {@link
+   * Failure}, {@link Int}, {@link Bulk}, {@link Null} or {@link Array}.
    */
   static Reply in(RespVersion version, Reply reply) {
     if (version == RespVersion.RESP3) {
@@ -107,7 +122,7 @@ public sealed interface Reply {
     return new Status(ByteString.copyFromUtf8(text));
   }
 
-  /** An error whose text starts with its code, as in {@code ERR syntax error}. */
+  /** Returns an error. The text must start with the error code, as in {@code ERR syntax error}. */
   static Failure error(String text) {
     return new Failure(ByteString.copyFromUtf8(text));
   }
@@ -116,12 +131,14 @@ public sealed interface Reply {
     return new Int(value);
   }
 
-  /** The integer 1 or 0, in both versions. */
+  /**
+   * Returns the integer 1 or 0, which unlike {@link Bool} is the same in both protocol versions.
+   */
   static Reply flag(boolean value) {
     return value ? ONE : ZERO;
   }
 
-  /** The string, or {@link #NULL} for none. */
+  /** Returns a bulk string, or {@link #NULL} if the value is null. */
   static Reply bulk(@Nullable ByteString value) {
     return value == null ? NULL : new Bulk(value);
   }
@@ -130,7 +147,7 @@ public sealed interface Reply {
     return new Bulk(ByteString.copyFromUtf8(text));
   }
 
-  /** Plain text for people, such as INFO's. */
+  /** Returns a verbatim string of human-readable text, such as the output of INFO. */
   static Reply text(String text) {
     return new Verbatim("txt", ByteString.copyFromUtf8(text));
   }
@@ -147,7 +164,7 @@ public sealed interface Reply {
     return new Array(items);
   }
 
-  /** An array of strings. */
+  /** Returns an array of bulk strings. */
   static Reply bulks(List<ByteString> values) {
     List<Reply> items = new ArrayList<>(values.size());
     for (ByteString value : values) {
@@ -156,7 +173,7 @@ public sealed interface Reply {
     return new Array(items);
   }
 
-  /** A map of key, value, key, value. */
+  /** Returns a map of alternating keys and values. */
   static Reply map(List<? extends Reply> items) {
     return new MapOf(items);
   }
@@ -165,7 +182,7 @@ public sealed interface Reply {
     return new SetOf(items);
   }
 
-  /** Pairs such as members with their scores; see {@link Pairs}. */
+  /** Returns a {@link Pairs} reply, for example of members and their scores. */
   static Reply pairs(List<? extends Reply> items) {
     return new Pairs(items);
   }

@@ -10,27 +10,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the commands of one connection: arrays of bulk strings, and inline commands. The bytes may
- * arrive in pieces of any size. Memory follows the bytes that have arrived, never a length that was
- * announced, and between commands the decoder holds none.
+ * An incremental decoder for the commands of one connection: RESP arrays of bulk strings, and
+ * inline commands. Input may arrive in fragments of any size. Memory is allocated only for bytes
+ * that have arrived, never for a declared length, and none is retained between commands. As in
+ * Redis's {@code argv}, a command's name counts as its first argument.
  */
 public final class RespDecoder {
-  /** Twice the largest value. Commands copy and parse their words without counting that memory. */
+  /**
+   * The maximum size of an argument, which is twice that of the largest value. Commands copy and
+   * parse their arguments without accounting for that memory.
+   */
   static final int MAX_WORD_BYTES = 8 << 20;
 
-  /** The commands whose words may be longer from the fourth on, as they can hold many values. */
+  /**
+   * The commands whose fourth and later arguments may exceed {@link #MAX_WORD_BYTES}, because such
+   * an argument can contain many values.
+   */
   private static final List<String> WITH_PAYLOAD =
       List.of("restore", "eval", "evalsha", "fcall", "eval_ro", "evalsha_ro", "fcall_ro");
 
-  /** What a word takes in memory besides its bytes. */
+  /** The memory overhead per argument. */
   static final int WORD_OVERHEAD_BYTES = 48;
 
   static final int MAX_LINE_BYTES = 64 << 10;
 
-  /** Redis's limit of a word. A command that is too large by more is not worth skipping. */
+  /**
+   * Redis's size limit for an argument. A command that exceeds the input limit by more than this is
+   * treated as malformed instead of being skipped.
+   */
   private static final int MAX_SKIPPED_BYTES = 512 << 20;
 
-  // Redis's limits before AUTH.
+  // Redis's limits for unauthenticated clients.
   private static final int MAX_STRANGER_WORDS = 10;
   private static final int MAX_STRANGER_WORD_BYTES = 16 << 10;
 
@@ -55,26 +65,28 @@ public final class RespDecoder {
   private State state = State.BETWEEN_COMMANDS;
   private boolean authenticated = true;
 
-  /** The words so far; null between commands, and while a command is skipped. */
+  /**
+   * The arguments decoded so far, or null between commands and while a command is being skipped.
+   */
   private @Nullable List<ByteString> words;
 
   private int wordsLeft;
 
-  /** The announced bytes of this command's words so far. */
+  /** The sum of the argument lengths that the current command has declared so far. */
   private long commandBytes;
 
   private int wordsHeapBytes;
 
-  /** The word or inline command that is arriving. */
+  /** The buffer for the partially received argument or inline command. */
   private byte[] piece = NO_BYTES;
 
   private int pieceBytes;
   private int wordLength;
 
-  /** How far {@link #readWhole} has come. */
+  /** The input position that {@link #readWhole} has reached. */
   private int scanned;
 
-  // The count or length that is arriving.
+  // The parser state for a partially received count or length.
   private long number;
   private int digits;
   private boolean negative;
@@ -85,35 +97,44 @@ public final class RespDecoder {
     this.roomBytes = limits.maxBytes();
   }
 
-  /** Deducts an open MULTI and the watched keys from the limit, but always leaves room for EXEC. */
+  /**
+   * Deducts the memory of an open MULTI and the watched keys from the size limit, but always leaves
+   * enough for EXEC.
+   */
   public void setKeptBytes(long bytes) {
     roomBytes = Math.max(MAX_WORD_BYTES, limits.maxBytes() - bytes);
   }
 
-  /** A client that has yet to authenticate may send only small commands. */
+  /**
+   * Sets whether the client has authenticated. An unauthenticated client may send only small
+   * commands.
+   */
   public void setAuthenticated(boolean value) {
     authenticated = value;
   }
 
-  /** Whether a command has begun and not ended. */
+  /** Returns whether a command has been partially received. */
   public boolean isInsideCommand() {
     return state != State.BETWEEN_COMMANDS && state != State.BROKEN;
   }
 
-  /** The whole words of the array that is arriving; none while a command is skipped. */
+  /**
+   * Returns the complete arguments of the partially received array, or an empty list while a
+   * command is being skipped.
+   */
   public List<ByteString> wordsSoFar() {
     return words == null ? List.of() : Collections.unmodifiableList(words);
   }
 
-  /** The memory of the command that is arriving. */
+  /** Returns the memory used by the partially received command. */
   public int heapBytes() {
     return wordsHeapBytes + piece.length;
   }
 
   /**
-   * Drops the command that is arriving, and skips the rest of it.
+   * Discards the partially received command, and skips the rest of it.
    *
-   * @return false, without any change, unless the decoder is among the words of an array
+   * @return false, without any effect, unless the decoder is collecting the arguments of an array
    */
   public boolean skipCommand() {
     if (words == null) {
@@ -126,7 +147,7 @@ public final class RespDecoder {
   /**
    * Consumes bytes up to the end of the next command.
    *
-   * @return null when it has consumed all of them, and needs more
+   * @return the result, or null if all bytes were consumed and more are needed
    */
   public @Nullable Decoded next(ByteBuffer in) {
     Decoded found = state == State.BETWEEN_COMMANDS ? readWhole(in) : null;
@@ -151,8 +172,8 @@ public final class RespDecoder {
   }
 
   /**
-   * Takes a small array that has wholly arrived, as nearly all do, without the states. It consumes
-   * nothing of anything else.
+   * Decodes a small, completely received array without the state machine. Nearly all commands take
+   * this fast path. Returns null and consumes nothing for any other input.
    */
   private @Nullable Decoded readWhole(ByteBuffer in) {
     scanned = in.position();
@@ -177,7 +198,10 @@ public final class RespDecoder {
     return endCommand(all, heapBytes);
   }
 
-  /** Passes a line with this type and a plain number of up to five digits; -1 if there is none. */
+  /**
+   * Scans a line that consists of the type byte and an unsigned number of up to five digits.
+   * Returns the number, or -1 if there is no such line.
+   */
   private int scanNumber(ByteBuffer in, char type) {
     int end = Math.min(in.limit(), scanned + 6);
     int first = scanned + 1;
@@ -241,7 +265,9 @@ public final class RespDecoder {
 
   // ---- arrays ----
 
-  /** Returns whether the number's line has ended, or cannot be a number any more. */
+  /**
+   * Consumes the bytes of a number, and returns true once its line has ended or has become invalid.
+   */
   private boolean readNumber(ByteBuffer in) {
     while (in.hasRemaining()) {
       byte next = in.get();
@@ -319,7 +345,8 @@ public final class RespDecoder {
               + " bytes in one argument, and limits.value-bytes in a value";
       return oversized(error, before, true);
     }
-    // The refusal waits for the command's name and key, which the balancer's status shows.
+    // Reject the command only after its name and key have arrived, because the balancer's status
+    // reports them.
     long bytes = (long) wordsHeapBytes + wordLength + (long) WORD_OVERHEAD_BYTES * wordsLeft;
     return bytes > roomBytes && before.size() >= 2
         ? oversized(limits.tooManyBytes("a command or MULTI may have"), before, false)
@@ -349,12 +376,13 @@ public final class RespDecoder {
     return wordsLeft > 0 ? enter(State.BEFORE_WORD) : endCommand(all, wordsHeapBytes);
   }
 
-  // ---- both forms ----
+  // ---- shared by inline commands and arrays ----
 
   private void append(ByteBuffer in, int bytes, int maxBytes) {
     int needed = pieceBytes + bytes;
     if (needed > piece.length) {
-      // Halving the final size, instead of doubling the first, keeps the last copy small.
+      // Deriving the capacity by halving the final size, instead of doubling the initial size,
+      // keeps the last copy small.
       int capacity = maxBytes;
       while (capacity / 2 >= needed) {
         capacity /= 2;

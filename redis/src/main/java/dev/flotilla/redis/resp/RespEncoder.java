@@ -9,14 +9,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies that one connection has yet to send. They are encoded only as the connection takes
- * bytes, so a client that does not read costs no copy of its values.
+ * Queues and incrementally encodes the unsent replies of one connection. Replies are encoded only
+ * as the socket accepts bytes, so values are not copied for a client that does not read.
  */
 public final class RespEncoder {
-  /** The least room in which {@link #fill} makes progress: the longest line with a number. */
+  /**
+   * The free buffer space that {@link #fill} needs to make progress, which is enough for the
+   * longest line with a number.
+   */
   public static final int MIN_ROOM_BYTES = 32;
 
-  /** What a reply or an item takes in memory besides its strings. More than its framing. */
+  /**
+   * The memory overhead of a reply or nested item, excluding its strings. This is also an upper
+   * bound on its RESP framing.
+   */
   private static final int ITEM_OVERHEAD_BYTES = 48;
 
   private static final ByteString COLON = ByteString.copyFromUtf8(":");
@@ -25,18 +31,20 @@ public final class RespEncoder {
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
 
-  /** The arrays that have begun, the innermost first. */
+  /** The iterators of the partially encoded aggregates, innermost first. */
   private final ArrayDeque<Iterator<? extends Reply>> open = new ArrayDeque<>(1);
 
-  /** The reply that has begun; null = none. */
+  /** The reply being encoded, or null if there is none. */
   private @Nullable Waiting current;
 
-  /** What remains of a string whose line end is still due; null = none. */
+  /**
+   * The unwritten rest of the string whose CRLF has not been written yet, or null if there is none.
+   */
   private @Nullable ByteString text;
 
   private long heapBytes;
 
-  /** Returns a reply as it is sent. */
+  /** Returns the wire encoding of a reply. */
   public static ByteString bytes(RespVersion version, Reply reply) {
     RespEncoder encoder = new RespEncoder();
     encoder.add(version, reply);
@@ -45,7 +53,7 @@ public final class RespEncoder {
     return ByteString.copyFrom(out.flip());
   }
 
-  /** Adds a reply, and returns about what it takes in memory. */
+  /** Queues a reply, and returns its estimated memory. */
   public long add(RespVersion version, Reply reply) {
     long bytes = heapBytes(version, reply);
     waiting.add(new Waiting(version, reply, bytes));
@@ -53,7 +61,7 @@ public final class RespEncoder {
     return bytes;
   }
 
-  /** Takes back the reply that has just been added. */
+  /** Removes the reply that has just been added. */
   public void removeLast() {
     heapBytes -= waiting.removeLast().heapBytes;
   }
@@ -62,7 +70,10 @@ public final class RespEncoder {
     return heapBytes == 0;
   }
 
-  /** The memory of the replies that are not wholly encoded. Their encoding is never larger. */
+  /**
+   * Returns the estimated memory of the replies that are not completely encoded, which is also an
+   * upper bound on their encoded size.
+   */
   public long heapBytes() {
     return heapBytes;
   }
@@ -76,7 +87,7 @@ public final class RespEncoder {
     heapBytes = 0;
   }
 
-  /** About what a reply takes in memory. */
+  /** Returns the estimated memory of a reply. */
   public static long heapBytes(RespVersion version, Reply reply) {
     return ITEM_OVERHEAD_BYTES
         + switch (reply) {
@@ -105,7 +116,8 @@ public final class RespEncoder {
   }
 
   /**
-   * Encodes until no reply is left, or the buffer has less than {@link #MIN_ROOM_BYTES} of room.
+   * Encodes until no reply is left, or the buffer has fewer than {@link #MIN_ROOM_BYTES} bytes
+   * free.
    */
   public void fill(ByteBuffer out) {
     while (!isEmpty()) {
@@ -188,7 +200,10 @@ public final class RespEncoder {
     open.push(items.iterator());
   }
 
-  /** Errors quote what users have sent, which must not pass for the next reply. */
+  /**
+   * Replaces CR and LF with spaces. Errors quote user input, which must not be mistaken for the
+   * next reply.
+   */
   private static ByteString withoutLineBreaks(ByteString line) {
     byte[] copy = null;
     for (int i = 0; i < line.size(); i++) {

@@ -1,6 +1,6 @@
 package dev.flotilla.redis.resp;
 
-/** The version of the protocol that a connection or a script speaks. */
+/** The version of the Redis protocol that a connection or a script uses. */
 public enum RespVersion {
   RESP2(2),
   RESP3(3);
@@ -11,7 +11,7 @@ public enum RespVersion {
     this.number = number;
   }
 
-  /** The number by which HELLO names this version. */
+  /** Returns the version number as used by HELLO. */
   public int number() {
     return number;
   }

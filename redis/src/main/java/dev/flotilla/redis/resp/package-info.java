@@ -1,4 +1,7 @@
-/** Redis's wire protocol, RESP2 and RESP3: the replies, and the codec. */
+/**
+ * The Redis serialization protocol (RESP2 and RESP3): the reply types, the command decoder and the
+ * reply encoder.
+ */
 @NullMarked
 package dev.flotilla.redis.resp;
 

@@ -4,21 +4,30 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvService;
 import java.util.concurrent.TimeUnit;
 
-/** How long the engine waits for the cluster. */
+/**
+ * The timeouts for the requests that Redis commands send to the cluster. The timeouts grow with the
+ * round-trip time to distant nodes.
+ */
 public final class ClusterTimeouts {
   private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Enough for a failover, followed by a transaction over several groups. */
+  /**
+   * The number of round trips to allow for: enough for a failover, followed by a transaction across
+   * several groups.
+   */
   private static final int ROUND_TRIPS = 10;
 
   private ClusterTimeouts() {}
 
-  /** How long a command waits for a leader, or for other connections' keys in its batch. */
+  /**
+   * Returns how long a command may wait for a leader, or for the keys of other connections'
+   * commands that are batched with it.
+   */
   public static long nanos(KvService router) {
     return NANOS + forDistance(router);
   }
 
-  /** The extra time that a timeout allows for distant nodes. */
+  /** Returns the extra time that a timeout allows for the network latency to distant nodes. */
   public static long forDistance(KvService router) {
     return ROUND_TRIPS * router.distanceNanos();
   }

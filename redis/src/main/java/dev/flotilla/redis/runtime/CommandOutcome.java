@@ -2,24 +2,30 @@ package dev.flotilla.redis.runtime;
 
 import dev.flotilla.redis.resp.Reply;
 
-/** Whether a command has taken effect, and whether its client may send it again. */
+/** Describes whether a Redis command took effect, and whether its client may retry it. */
 public enum CommandOutcome {
   /** The reply is final, even if it is an error. */
   ANSWERED,
   /** The command may or may not take effect. */
   UNKNOWN,
-  /** The command was not allowed to run, and a retry would not be either. */
+  /**
+   * A permanent rejection: the command was not allowed to run, and a retry would be rejected too.
+   */
   REJECTED,
-  /** Neither the command nor the rest of its pipeline takes effect, so both may be sent again. */
+  /**
+   * A transient failure: neither the command nor the rest of its pipeline takes effect, so both may
+   * be retried.
+   */
   REFUSED,
-  /** Like {@link #REFUSED}, because a group does not answer. */
+  /** A transient failure like {@link #REFUSED}, caused by an unresponsive Raft group. */
   GROUP_DOWN;
 
-  /** The outcome of a command that gets this reply instead of running. */
+  /** Returns the outcome of a command that was not executed and gets the given reply. */
   public static CommandOutcome insteadOfRunning(Reply reply) {
     return (reply instanceof Reply.Failure ? REJECTED : ANSWERED).unlessTransient(reply);
   }
 
+  /** Returns {@link #REFUSED} if the reply is a transient error, and this outcome otherwise. */
   public CommandOutcome unlessTransient(Reply reply) {
     return EngineErrors.isTransient(reply) ? REFUSED : this;
   }

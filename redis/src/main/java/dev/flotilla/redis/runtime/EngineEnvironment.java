@@ -8,13 +8,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Time, randomness, threads and watches of the engine.
+ * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
  *
- * @param wallMillis since 1970; it orders the key reservations of different balancers
- * @param loop the engine loop
- * @param workers the worker threads; a batch that they keep rejecting gets TRYAGAIN
- * @param watches for blocked commands and subscribers
- * @param release the release of Redis that scripts are told; any thread may ask
+ * @param wallMillis the wall clock in epoch milliseconds, which orders the reservations that
+ *     different balancers place on contended keys
+ * @param loop the engine loop: the one event loop that owns command batches, blocked clients and
+ *     subscriptions
+ * @param workers the worker threads; a batch of commands that they keep rejecting fails with
+ *     TRYAGAIN
+ * @param watches creates the key watches for blocked commands and subscribers
+ * @param release supplies the Redis version that is reported to scripts; may be called from any
+ *     thread
  */
 public record EngineEnvironment(
     RouterEnvironment router,

@@ -8,7 +8,10 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
-/** The errors that do not come from a command's handler. */
+/**
+ * The Redis error replies that do not come from a command's handler, such as those for missing
+ * permissions, exceeded limits and cluster failures.
+ */
 public final class EngineErrors {
   public static final String NO_PERMISSION =
       "NOPERM this user has no permissions to access one of the keys used as arguments";
@@ -40,7 +43,9 @@ public final class EngineErrors {
         + "' command; a role of the user is denied mass deletion";
   }
 
-  /** Whether the reply is an error after which libraries send commands again. */
+  /**
+   * Returns whether the reply is an error after which client libraries retry: TRYAGAIN or LOADING.
+   */
   public static boolean isTransient(Reply reply) {
     return reply instanceof Reply.Failure failure
         && TRANSIENT.stream().anyMatch(failure.text()::startsWith);
@@ -55,7 +60,12 @@ public final class EngineErrors {
     return (bytes >> 20) + ((bytes >> 19) % 2 == 0 ? " MiB" : ".5 MiB");
   }
 
-  /** The error for a subject, such as "this command", that needs a higher cluster level. */
+  /**
+   * Returns the error for a feature that needs a higher feature level (the cluster-wide version
+   * that enables new formats).
+   *
+   * @param subject the feature's description, such as "this command"
+   */
   public static Reply needsLevel(String subject, int needed, int level) {
     return Reply.error(
         ("ERR %s needs level %d, and the cluster is at level %d; once all processes run release"
@@ -71,7 +81,10 @@ public final class EngineErrors {
     return Reply.error("TIMEOUT the command may or may not take effect: " + reason);
   }
 
-  /** Libraries know this error by its beginning, and do not repeat the command. */
+  /**
+   * Returns the text of an OOM error. Client libraries recognize its prefix, and do not retry the
+   * command.
+   */
   public static String outOfMemory(String cause) {
     return "OOM command not allowed when " + cause;
   }

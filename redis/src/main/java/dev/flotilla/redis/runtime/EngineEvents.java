@@ -3,36 +3,47 @@ package dev.flotilla.redis.runtime;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.RedisLimit;
 
-/** Receives the engine's events, for metrics. Called from any thread; must be fast. */
+/**
+ * A metrics listener for the execution of Redis commands, which run in batches under optimistic
+ * concurrency control. Methods may be called from any thread, and must be fast.
+ */
 public interface EngineEvents {
   EngineEvents NONE = new EngineEvents() {};
 
-  /** A batch has answered its commands, after so many runs. */
+  /** Called when a batch has replied to its commands, after being executed {@code runs} times. */
   default void batchEnded(int commands, int runs) {}
 
-  /** A batch starts again because a key has changed since it was read. */
+  /** Called when a batch restarts because a key has changed since it was read. */
   default void conflict() {}
 
-  /** A batch has to wait, because another has reserved a key or is about to write it. */
+  /**
+   * Called when a batch must wait, because another batch has reserved one of its keys or is about
+   * to write it.
+   */
   default void yielded() {}
 
-  /** A refused batch is tried again in pieces. */
+  /** Called when a rejected batch is split into smaller ones for a retry. */
   default void batchSplit() {}
 
-  /** The balancer itself has refused commands, because the quota of this prefix is full. */
+  /**
+   * Called when the balancer itself rejects commands because the quota of this key prefix is full.
+   */
   default void refusedForQuota(ByteString prefix, int commands) {}
 
   /** Counts the keyspace hits and misses of read-only commands. */
   default void lookedUp(int hits, int misses) {}
 
   /**
-   * A command has been refused, because it exceeds a limit.
+   * Called when a command is rejected for exceeding a limit.
    *
-   * @param command in lower case; {@code exec} for a MULTI
-   * @param key the stored name of its first key; empty if it names none
+   * @param command the command's name in lower case, or {@code exec} for a MULTI
+   * @param key the command's first key with its database prefix, or empty if it has none
    */
   default void limitExceeded(RedisLimit limit, String command, ByteString key, String error) {}
 
-  /** An attempt of a large transaction has ended, after holding its locks for so long. */
+  /**
+   * Called when an attempt at a large transaction (one that uses two-phase locking because of its
+   * size) ends, after holding its locks for {@code nanos}.
+   */
   default void largeTransactionEnded(boolean succeeded, long nanos) {}
 }

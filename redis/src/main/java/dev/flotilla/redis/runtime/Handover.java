@@ -5,11 +5,17 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Passes work between threads. Each method names its executor, so no pool is ever implied. */
+/**
+ * Utilities that pass work and results between threads with {@link CompletableFuture}. Every method
+ * takes an explicit executor, so the common pool is never used.
+ */
 public final class Handover {
   private Handover() {}
 
-  /** Completes as the future does, but in a later task of the loop. Call it from the loop. */
+  /**
+   * Returns a future that completes like the given one, but in a later task on the event loop. Must
+   * be called from that loop.
+   */
   public static <T> CompletableFuture<T> toLoop(CompletableFuture<T> future, Executor loop) {
     CompletableFuture<T> inLoop = new CompletableFuture<>();
     var unused =
@@ -24,7 +30,10 @@ public final class Handover {
     return inLoop;
   }
 
-  /** The future also completes if the work throws an {@link Error}. */
+  /**
+   * Runs the work on the executor. The returned future completes even if the work throws an {@link
+   * Error}.
+   */
   public static CompletableFuture<Void> run(Runnable work, Executor executor) {
     CompletableFuture<Boolean> start = new CompletableFuture<>();
     CompletableFuture<Void> done = start.thenRun(work);
@@ -32,12 +41,15 @@ public final class Handover {
     return done;
   }
 
-  /** Passes the future's value on in a task of the executor, which throws if the future failed. */
+  /**
+   * Passes the future's value to {@code next} in a task on the executor. That task throws if the
+   * future failed.
+   */
   public static <T> void then(CompletableFuture<T> future, Executor executor, Consumer<T> next) {
     var _ = future.whenComplete((_, _) -> executor.execute(() -> next.accept(future.resultNow())));
   }
 
-  /** Repeats an asynchronous step on the loop, until it yields false or fails. */
+  /** Repeats an asynchronous step on the event loop until the step returns false or fails. */
   public static CompletableFuture<?> repeat(
       Executor loop, Supplier<CompletableFuture<Boolean>> step) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();

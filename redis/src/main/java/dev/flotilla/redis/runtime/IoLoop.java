@@ -2,11 +2,15 @@ package dev.flotilla.redis.runtime;
 
 import java.util.concurrent.Executor;
 
-/** An event loop with sockets. It runs tasks in order, and never inside the call. */
+/**
+ * An event loop that also performs socket I/O. Tasks run in submission order, and never
+ * synchronously within {@link #execute}.
+ */
 public interface IoLoop extends Executor {
   /**
-   * Runs the task after the input that is arriving now, so that more writes share a Raft round
-   * (group commit). It never waits for input. Only the loop itself may call this.
+   * Runs the task after the loop has processed the input that is already available, so that more
+   * writes share a Raft round (group commit). Never waits for further input. Must be called from
+   * the loop.
    */
   default void afterPendingInput(Runnable task) {
     execute(task);

@@ -5,13 +5,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The sizes of large transactions. Tests lower them, to get many steps from little data.
+ * The size settings for large jobs. A job is a command, a MULTI or a script; a large job is too big
+ * for an ordinary transaction, so it locks its keys and commits in several steps. Tests lower these
+ * sizes to get many steps from little data.
  *
- * @param memoryBytes what the one large job of a balancer may hold, with its arguments
- * @param maxOrdinaryRecords a job whose commit has more keys and pages is large, even if it would
- *     fit an ordinary transaction
- * @param stepRecords the keys or pages in one log entry
- * @param quotaRoom the bytes that each quota still accepts, by its prefix; any thread may ask
+ * @param memoryBytes the memory limit of a large job, including its arguments; a balancer runs one
+ *     such job at a time
+ * @param maxOrdinaryRecords the number of keys and B+tree pages in a commit above which a job
+ *     counts as large, even if it would fit an ordinary transaction
+ * @param stepRecords the number of keys or pages per step, which is one Raft log entry
+ * @param quotaRoom supplies the remaining bytes of each storage quota, by key prefix; may be called
+ *     from any thread
  */
 public record LargeJobOptions(
     long memoryBytes,

@@ -3,14 +3,18 @@ package dev.flotilla.redis.runtime;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Shares one part of the heap between the running large job and the connections that hold a large
- * command or reply. A job gets what they leave when it starts, and large input pauses while it
- * runs. Thread-safe.
+ * A memory budget shared by the running large job (a command, MULTI or script that is too big for
+ * an ordinary transaction) and the connections that buffer a large command or reply. A job gets the
+ * memory that the connections leave free when it starts, and the reading of large input pauses
+ * while it runs. Part of an idle budget is lent to a cache. Thread-safe.
  */
 public final class LargeMemory {
   private final long maxBytes;
 
-  /** What connections may hold beside a job, so that commands of a few MiB never wait for one. */
+  /**
+   * The memory that connections may use in addition to a job, so that commands of a few MiB never
+   * wait for one.
+   */
   private final long slackBytes;
 
   private final AtomicLong connectionBytes = new AtomicLong();
@@ -28,15 +32,15 @@ public final class LargeMemory {
     }
   }
 
-  /** Whether a command or MULTI of this size must not be read further for now. */
+  /** Returns whether a connection must pause reading a command or MULTI of this size. */
   public boolean pausesInput(long bytes) {
     return bytes > slackBytes && (jobRuns || connectionBytes.get() > maxBytes);
   }
 
   /**
-   * The memory for a job that starts now.
+   * Returns the memory available to a job that is about to start.
    *
-   * @param ownBytes what its connection holds for its arguments
+   * @param ownBytes the memory already charged to the job's connection for its arguments
    */
   public long availableToJob(long ownBytes) {
     return Math.clamp(maxBytes + slackBytes + ownBytes - connectionBytes.get(), 0, maxBytes);
@@ -49,12 +53,14 @@ public final class LargeMemory {
     }
   }
 
-  /** The bytes that a cache may use for now, because no large command needs them. */
+  /** Returns the bytes that a cache may currently borrow, because no large command needs them. */
   public long lendableBytes() {
     return jobRuns || connectionBytes.get() > slackBytes ? 0 : maxBytes / 6;
   }
 
-  /** Sets the action that frees the lent bytes. It runs on any thread. */
+  /**
+   * Sets the action that makes the cache free the borrowed bytes. The action may run on any thread.
+   */
   public void onDemand(Runnable action) {
     reclaim = action;
   }

@@ -7,11 +7,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries messages from one event loop to another, in order. The messages of one iteration travel
- * as one task, so they wake the receiver once. Only the sending loop may use a mailbox.
+ * An ordered message channel from one event loop to another. The messages of one loop iteration are
+ * submitted as a single task, so that they wake the receiver only once. Only the sending loop may
+ * use a mailbox.
  *
- * <p>The senders bound its size: a connection has a limit on its started commands, and on the bytes
- * that are pushed to it.
+ * <p>The senders bound the mailbox's size: each connection limits its commands in flight and the
+ * bytes pushed to it.
  */
 public final class Mailbox implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
@@ -33,7 +34,10 @@ public final class Mailbox implements Executor {
     messages.add(message);
   }
 
-  /** Sends at once, so that the message precedes whatever a client does next on any loop. */
+  /**
+   * Sends the message immediately, so that it arrives before anything that a client does next on
+   * any loop.
+   */
   public void executeAndFlush(Runnable message) {
     messages.add(message);
     flush();

@@ -3,14 +3,22 @@ package dev.flotilla.redis.runtime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The threads for jobs that must not run on the loop. An executor may reject a task. */
+/**
+ * The thread pools for scripts and commands that are too expensive to run on an event loop. Either
+ * executor may reject a task.
+ */
 public interface Workers {
-  /** Runs scripts and large commands that take a fraction of a second. */
+  /** Returns the executor for scripts and large commands that take a fraction of a second. */
   Executor brief();
 
-  /** Runs longer jobs, so that they do not delay the brief ones. */
+  /**
+   * Returns the executor for longer tasks, which is separate so that they do not delay the short
+   * ones.
+   */
   Executor lengthy();
 
-  /** Lets a task of {@link #lengthy} wait until the loop has completed the future. */
+  /**
+   * Blocks a task of the {@link #lengthy} executor until the event loop has completed the future.
+   */
   void await(CompletableFuture<?> future);
 }

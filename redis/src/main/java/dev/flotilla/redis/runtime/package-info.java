@@ -1,4 +1,8 @@
-/** What sessions, lanes and listings share: threads, time, and the errors of the cluster. */
+/**
+ * Runtime support shared by the components that execute Redis commands: event loops and message
+ * passing between them, worker threads, clocks, timeouts, memory accounting, and the mapping of
+ * cluster failures to Redis errors.
+ */
 @NullMarked
 package dev.flotilla.redis.runtime;
 

@@ -19,18 +19,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a blocking command between the lanes and the waiters. It is confined to the engine loop.
+ * Drives one blocking command, such as BLPOP. The command alternates between running as a {@link
+ * Job} in a lane (a queue of commands that share keys and run as one batch) and being parked in the
+ * wait queues of its keys. This class is confined to the engine loop, the event loop that owns
+ * lanes and wait queues.
  *
- * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job, which the
- * cache usually answers, and which shares no lane with the writers of its keys. {@link IdlePops}
- * spares most pops even that.
+ * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job that the
+ * cache can usually serve, and that shares no lane with the writers of its keys. {@link IdlePops}
+ * lets most pops skip even the probe, by joining a group of equivalent pops that are already
+ * blocked.
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
   static final Reply TOO_MANY = Reply.error("TRYAGAIN too many clients are waiting");
 
   /**
-   * How long it retries instead of getting TRYAGAIN, after which Celery's and RQ's workers exit.
+   * How long transient failures are retried before TRYAGAIN is returned. That error makes Celery
+   * and RQ workers exit.
    */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -45,10 +50,17 @@ final class BlockingJob implements Waiter.Command {
   private final Runnable onBlocked;
   private final BiConsumer<JobResult, Reply> onAnswer;
 
-  /** Kept only until the command blocks, because it may hold hundreds of keys. */
+  /**
+   * Identifies equivalent pops. Cleared when the command blocks, because it may contain hundreds of
+   * keys.
+   */
   private IdlePops.@Nullable Signature signature;
 
+  /**
+   * The sequence number of the command's arrival, which determines its position in the wait queues.
+   */
   private long ticket;
+
   private IdlePops.@Nullable Cohort cohort;
   private long startNanos;
   private List<ByteString> arguments;
@@ -60,10 +72,14 @@ final class BlockingJob implements Waiter.Command {
   private boolean hasRetried;
   private boolean unblocked;
 
-  /** When the current series of failed runs began; null if the last run did not fail. */
+  /** The start of the current series of failed runs, or null if the last run did not fail. */
   private @Nullable Long failingSinceNanos;
 
-  /** Both callbacks run on the connection's loop. The second gets the last result and the reply. */
+  /**
+   * Creates a job whose callbacks both run on the connection's event loop.
+   *
+   * @param onAnswer receives the result of the last run, and the reply to send
+   */
   BlockingJob(
       SessionContext context,
       JobSource source,
@@ -83,12 +99,16 @@ final class BlockingJob implements Waiter.Command {
   }
 
   /**
-   * @param signature null if no other command can stand in for this one
+   * Starts the command.
+   *
+   * @param signature identifies equivalent pops, or is null if the command cannot reuse another
+   *     command's result
    */
   void start(boolean expectsToBlock, IdlePops.@Nullable Signature signature) {
     ticket = context.waiters().newTicket();
     startNanos = context.environment().nanoTime();
-    // In the writers' lane, XREAD resolves $ before an XADD that arrives just after it.
+    // An XREAD with $ on few keys runs in the writers' lane, so that it resolves $ before an XADD
+    // that arrives just after it.
     probes = expectsToBlock && (command.keys().size() > FEW_KEYS || !arguments.contains(LAST_ID));
     if (signature == null) {
       enterLane(this::onResult);
@@ -124,7 +144,7 @@ final class BlockingJob implements Waiter.Command {
   }
 
   private void enterLane(Consumer<JobResult> next) {
-    // The rights may have changed during the wait.
+    // The permissions may have changed during the wait.
     Invocation call =
         new Invocation(command.spec(), arguments, rights.get(), command.keys(), false, null);
     Job job = new Job(source, List.of(call), database, null, next);
@@ -153,7 +173,8 @@ final class BlockingJob implements Waiter.Command {
       arguments = unserved.again();
       IdlePops.Signature shared = signature;
       Waiter parked = park(result);
-      // BLMOVE waits for only one of its keys, so their order matters.
+      // BLMOVE cannot join a group: it waits for only one of its keys, and signatures ignore key
+      // order.
       if (shared != null && unserved.what().keys().equals(command.keys())) {
         cohort = context.idlePops().open(shared, command, database);
         cohort.emptyResult = result;
@@ -178,7 +199,8 @@ final class BlockingJob implements Waiter.Command {
   }
 
   /**
-   * Starts again outside the lines, where the command holds up nobody. Its timeout keeps running.
+   * Leaves the wait queues, so as not to delay other waiters, and runs the command again. The
+   * timeout keeps running.
    */
   private void retry() {
     leaveLines();
@@ -186,7 +208,7 @@ final class BlockingJob implements Waiter.Command {
     enterLane(this::onResult);
   }
 
-  /** Whether a read has found the keys empty since the command arrived. */
+  /** Returns whether a read has found the keys empty since the command arrived. */
   private boolean isConfirmed() {
     return cohort == null || !cohort.unconfirmed.contains(waiter);
   }
@@ -208,7 +230,10 @@ final class BlockingJob implements Waiter.Command {
     }
   }
 
-  /** Ends the wait as a timeout does, with this reply if any. A run in flight may still succeed. */
+  /**
+   * Ends the wait as if it had timed out, but with the given reply unless that is null. A run in
+   * flight may still succeed.
+   */
   void unblock(@Nullable Reply reply) {
     onTimeout = reply == null ? onTimeout : reply;
     unblocked = true;

@@ -30,8 +30,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each started command to where it runs, and puts its reply into the queue. Reads go to this
- * loop's cache, a single plain SET to the router, and the rest as jobs to the engine loop.
+ * Routes each started command of one connection to where it runs, and records its reply in the
+ * {@link CommandQueue}. Reads go to this event loop's cache, and a single plain SET goes directly
+ * to the router. Everything else is sent as a {@link Job} to the engine loop, the event loop that
+ * owns the lanes (queues of commands that share keys and run as one batch).
  */
 final class CommandDispatcher {
   private final SessionContext context;
@@ -44,10 +46,15 @@ final class CommandDispatcher {
   private @Nullable CachedReads unsentReads;
   private @Nullable BlockingJob blocking;
 
-  /** Whether the last blocking command had to wait, so that the next probably will. */
+  /**
+   * Whether the last blocking command had to wait, in which case the next one probably will too.
+   */
   private boolean expectsToBlock = true;
 
-  /** When the client last got a reply that may be newer than the cache. */
+  /**
+   * The time of the last reply that may be newer than the cache. Stale reads must not use older
+   * data.
+   */
   private long staleAfterNanos;
 
   private int database;
@@ -81,7 +88,10 @@ final class CommandDispatcher {
   }
 
   /**
-   * @param mayBypassLanes whether no other command of the connection could share its batch
+   * Starts a command.
+   *
+   * @param mayBypassLanes whether the connection has no other command that could be batched with
+   *     this one
    */
   void start(PendingCommand command, CommandSpec spec, boolean mayBypassLanes) {
     try {
@@ -129,7 +139,7 @@ final class CommandDispatcher {
     Consumer<JobResult> onResult =
         result -> {
           if (!call.spec().needsCluster() && result.outcome().isRefusal()) {
-            run(command, call, false); // a PING must not fail with the batch that it was in
+            run(command, call, false); // retry: a PING must not fail just because its batch did
           } else {
             complete(command, result, result.reply(), false);
           }
@@ -157,8 +167,12 @@ final class CommandDispatcher {
   }
 
   /**
-   * @param reply differs from the result's if a blocked command was unblocked or timed out
-   * @param standsAlone true for a blocking command or a MULTI, which libraries send alone
+   * Records the reply of a finished job.
+   *
+   * @param reply the reply to send, which differs from the result's if a blocked command was
+   *     unblocked or timed out
+   * @param standsAlone true for a blocking command or a MULTI, which client libraries do not
+   *     pipeline with other commands
    */
   private void complete(
       PendingCommand command, JobResult result, Reply reply, boolean standsAlone) {
@@ -239,7 +253,10 @@ final class CommandDispatcher {
     context.link().toEngine().execute(() -> job.start(probes, signature));
   }
 
-  /** Ends the blocking command with this reply, or as a timeout if null. False if there is none. */
+  /**
+   * Ends the blocking command with the given reply, or as if it had timed out if the reply is null.
+   * Returns false if there is no blocking command.
+   */
   boolean unblock(@Nullable Reply reply) {
     BlockingJob job = blocking;
     blocking = null;
@@ -316,7 +333,7 @@ final class CommandDispatcher {
     return unsentReads != null;
   }
 
-  /** Adds a read to those that {@link #sendReads} starts together. */
+  /** Adds a read to the batch that {@link #sendReads} starts. */
   void addRead(PendingCommand command, CommandSpec spec) {
     try {
       Invocation call = invocation(command, spec);
@@ -328,7 +345,7 @@ final class CommandDispatcher {
     }
   }
 
-  /** Returns false if no read was added. */
+  /** Starts the collected reads, or returns false if there are none. */
   boolean sendReads(boolean tracksKeys) {
     CachedReads reads = unsentReads;
     if (reads == null) {
@@ -336,22 +353,29 @@ final class CommandDispatcher {
     }
     unsentReads = null;
     queue.makeBarrier(reads.commands.getLast());
-    // After WATCH, a stale value would pass the check of EXEC, and lose an update. A client
-    // that tracks keys would keep a stale value, because its invalidation may have passed.
+    // After WATCH, a stale value would pass EXEC's validation and cause a lost update. With CLIENT
+    // TRACKING, the client would keep a stale value, because its invalidation may already have been
+    // processed.
     boolean mayBeStale = readsStale && !multi.watchesKeys() && !tracksKeys;
     OptionalLong notBefore = mayBeStale ? OptionalLong.of(staleAfterNanos) : OptionalLong.empty();
     context.reads().start(reads.calls, database, notBefore, reads);
     return true;
   }
 
-  /** Keeps stale reads monotonic: the client's later reads must see all that this reply has. */
+  /**
+   * Records that a reply is being sent, to keep stale reads monotonic: later reads must see
+   * everything that this reply reflects.
+   */
   void noteReply(PendingCommand command) {
     if (readsStale && !command.isFromCache) {
       staleAfterNanos = context.environment().nanoTime();
     }
   }
 
-  /** Reads that take effect at one instant, which keeps their order. */
+  /**
+   * A batch of cached reads. The reads take effect at a single instant, which preserves their
+   * order.
+   */
   private final class CachedReads implements ReadPath.Listener {
     final List<PendingCommand> commands = new ArrayList<>(Math.min(queue.size(), 64));
     final List<Invocation> calls = new ArrayList<>(Math.min(queue.size(), 64));

@@ -5,11 +5,15 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one queue of a connection: its commands in their order, from arrival to reply. The started
- * commands are at the front. They may be answered in any order, but leave only from the head.
+ * The commands of one connection in arrival order, each kept until its reply is sent. Started
+ * commands are at the front. They may complete in any order, but are removed only from the head, so
+ * replies stay in order. A <i>barrier</i> is a command that keeps later commands from starting
+ * until it has been removed.
  */
 final class CommandQueue {
-  /** Enough to fill one batch while another is in flight. */
+  /**
+   * The maximum number of started commands: enough to fill one batch while another is in flight.
+   */
   private static final int MAX_STARTED = 512;
 
   final PipelineState pipeline = new PipelineState();
@@ -26,7 +30,9 @@ final class CommandQueue {
   private boolean headIsBlocked;
 
   /**
-   * @param onProgress runs when a command may be ready to leave
+   * Creates an empty queue.
+   *
+   * @param onProgress runs whenever a reply may have become ready to send
    */
   CommandQueue(SessionPeer peer, Runnable onProgress) {
     this.peer = peer;
@@ -61,7 +67,7 @@ final class CommandQueue {
     size++;
   }
 
-  /** The first command that has not started, or null if there is none or it must wait. */
+  /** Returns the first command that has not started, or null if there is none or it must wait. */
   @Nullable PendingCommand nextToStart() {
     PendingCommand next = firstUnstarted;
     boolean waits =
@@ -72,7 +78,11 @@ final class CommandQueue {
     return waits ? null : next;
   }
 
-  /** Consecutive changes of subscriptions overlap, so that they share a read of the message log. */
+  /**
+   * Returns whether a barrier may start, which normally requires that no other command has started.
+   * Consecutive subscription changes may overlap, so that they share one read of the pub/sub
+   * message log.
+   */
   boolean mayStartAsBarrier(PendingCommand next) {
     return started == 0
         || (next.changesSubscriptions()
@@ -91,7 +101,10 @@ final class CommandQueue {
     barriers++;
   }
 
-  /** Counts the connection as blocked until the next reply. Returns false if too many are. */
+  /**
+   * Counts the connection as blocked until its next reply. Returns false if too many connections
+   * are blocked.
+   */
   boolean block() {
     headIsBlocked = headIsBlocked || (head != null && peer.beginWaiting());
     return headIsBlocked;
@@ -121,7 +134,7 @@ final class CommandQueue {
     onProgress.run();
   }
 
-  /** Removes the oldest command, or returns null if its reply cannot leave yet. */
+  /** Removes and returns the oldest command, or returns null if its reply is not ready to send. */
   @Nullable PendingCommand poll() {
     PendingCommand oldest = head;
     if (oldest == null || oldest.reply == null || oldest.tracked != null) {
@@ -137,7 +150,7 @@ final class CommandQueue {
     return oldest;
   }
 
-  /** Forgets all commands of a connection that has closed. */
+  /** Discards all commands, after the connection has closed. */
   void clear() {
     head = null;
     tail = null;

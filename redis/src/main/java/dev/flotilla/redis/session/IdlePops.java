@@ -23,19 +23,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a pop block without a read if an equal pop is blocked already, as with the idle workers of a
- * queue. It is confined to the engine loop.
+ * Lets a blocking pop, such as BRPOP, block without reading its keys if an equivalent pop is
+ * already blocked, as is typical of a task queue's idle workers. This class is confined to the
+ * engine loop, the event loop that owns the blocked commands and the lanes (queues of commands that
+ * share keys and run as one batch).
  *
- * <p>A balancer learns late of other balancers' pushes, so such a pop may not time out before a
- * later read has found its keys empty. One probe confirms that for all equal pops together.
+ * <p>A balancer sees other balancers' pushes with a delay, so such a pop is <i>unconfirmed</i>, and
+ * must not time out, until a later read has found its keys empty. One probe (a read-only run of the
+ * command) confirms all equivalent pops together.
  */
 public final class IdlePops {
   private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** A pop apart from the order of its keys, which Sidekiq shuffles. */
+  /**
+   * Identifies equivalent pops: the same arguments, ignoring the order of the keys, which Sidekiq
+   * shuffles.
+   */
   record Signature(Set<ByteString> keys, List<ByteString> otherWords) {
     /**
-     * Null for a read of streams, which depends on its position, and for a caller without rights.
+     * Returns a pop's signature. Returns null for a stream read, whose result depends on its
+     * position, and for a client that may not read all the keys.
      */
     static @Nullable Signature of(Invocation pop) {
       if (Objects.requireNonNull(pop.spec().awaitedType()).wakes() == KeyType.Wakes.READERS
@@ -53,13 +60,13 @@ public final class IdlePops {
     }
   }
 
-  /** The blocked pops with one signature. */
+  /** The blocked pops that have the same signature. */
   final class Cohort {
     private final Signature signature;
     private final Invocation command;
     private final int database;
 
-    /** The result of a run that found nothing; null while the keys are not known to be empty. */
+    /** The result of a run that found nothing, or null while the keys are not known to be empty. */
     @Nullable JobResult emptyResult;
 
     private int blocked;
@@ -106,7 +113,7 @@ public final class IdlePops {
             } else if (!result.needsWriteLane()) {
               emptyResult = null;
               List.copyOf(unconfirmed)
-                  .forEach(Waiter::expire); // each then runs by itself, and meets the error
+                  .forEach(Waiter::expire); // each pop then reruns and sees the error
             }
             confirmSoon();
           };
@@ -119,7 +126,10 @@ public final class IdlePops {
   private final LaneScheduler lanes;
   private final Map<Signature, Cohort> cohorts = new LinkedHashMap<>();
 
-  /** The pops that wait for the first probe of an equal pop, so that a crowd needs only one. */
+  /**
+   * The pops that are waiting for the first probe of an equivalent pop, so that a burst of pops
+   * needs only one probe.
+   */
   final Map<Signature, List<Runnable>> followers = new LinkedHashMap<>();
 
   public IdlePops(EngineEnvironment environment, LaneScheduler lanes) {
@@ -131,7 +141,10 @@ public final class IdlePops {
     return cohorts.get(signature);
   }
 
-  /** The cohort lasts until {@link Cohort#remove} leaves it without a blocked pop. */
+  /**
+   * Returns the group for a signature, creating it if necessary. The group exists until {@link
+   * Cohort#remove} removes its last pop.
+   */
   Cohort open(Signature signature, Invocation pop, int database) {
     return cohorts.computeIfAbsent(
         signature, _ -> new Cohort(signature, pop.withRights(KeyRights.ALL), database));

@@ -9,7 +9,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Runs a committed MULTI's local commands, such as INFO, in order, and fills in the replies. */
+/**
+ * Runs the local commands of a committed MULTI in order, and inserts their replies into EXEC's
+ * reply. A local command, such as INFO, is executed by the connection itself, outside the
+ * transaction.
+ */
 final class LocalReplies {
   private final List<Invocation> commands;
   private final List<Reply> replies;
@@ -47,7 +51,7 @@ final class LocalReplies {
     return CompletableFuture.completedFuture(Reply.array(replies));
   }
 
-  /** Turns a transient error into ERR, because Redisson would send the whole MULTI again. */
+  /** Turns a transient error into ERR, because Redisson would otherwise resend the whole MULTI. */
   private static Reply inside(Reply reply) {
     return EngineErrors.isTransient(reply)
         ? Reply.error("ERR " + ((Reply.Failure) reply).text().toStringUtf8())

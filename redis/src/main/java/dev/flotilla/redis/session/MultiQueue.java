@@ -10,14 +10,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands between MULTI and EXEC. */
+/** The commands queued between MULTI and EXEC, with an estimate of their memory. */
 final class MultiQueue {
   // The approximate heap overheads.
   private static final int COMMAND_BYTES = 144;
   private static final int ARGUMENT_BYTES = 48;
   private static final int KEY_BYTES = 96;
 
-  /** The stored name of a longer key shares the bytes of its argument. */
+  /**
+   * The maximum bytes copied when the database prefix is prepended to a key. A longer key shares
+   * the bytes of its argument.
+   */
   private static final int COPIED_KEY_BYTES = 128;
 
   private List<Invocation> commands = new ArrayList<>();
@@ -30,7 +33,7 @@ final class MultiQueue {
     this.database = database;
   }
 
-  /** The database of the next command. */
+  /** Returns the database for the next command, taking queued SELECTs into account. */
   int database() {
     return database;
   }
@@ -39,7 +42,7 @@ final class MultiQueue {
     return bytes;
   }
 
-  /** Returns false if the command would exceed the MULTI's size limit. */
+  /** Queues a command, or returns false if it would exceed the MULTI's size limit. */
   boolean add(Invocation command, long maxBytes) {
     if (abort != null) {
       return true;
@@ -68,12 +71,15 @@ final class MultiQueue {
     bytes = 0;
   }
 
-  /** The error that EXEC must return, or null if no command was rejected. */
+  /** Returns the error that EXEC must reply with, or null if no command was rejected. */
   @Nullable Reply abort() {
     return abort;
   }
 
-  /** Whether the MULTI has a SELECT or a local command, on which later commands depend. */
+  /**
+   * Returns whether the MULTI may change connection state on which later commands depend: whether
+   * it contains a SELECT, or a command that the connection executes locally.
+   */
   boolean changesSession() {
     return changesSession;
   }

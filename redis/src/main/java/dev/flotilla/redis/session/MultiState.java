@@ -13,16 +13,17 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A connection's open MULTI, and the keys that it watches. */
+/** The Redis transaction state of one connection: its open MULTI and its watched keys. */
 final class MultiState {
   private static final Reply PREVIOUS_ERRORS =
       Reply.error("EXECABORT Transaction discarded because of previous errors.");
 
   /**
-   * What EXEC does.
+   * The transaction that an EXEC submits.
    *
-   * @param watched the change revisions that must still hold
-   * @param abort not null = nothing runs, and this is the reply
+   * @param watched the revision of each watched key's last change, which must still be current at
+   *     commit
+   * @param abort the reply to send instead of running the transaction, or null to run it
    */
   record Exec(MultiQueue queue, Map<ByteString, Long> watched, @Nullable Reply abort) {}
 
@@ -40,12 +41,12 @@ final class MultiState {
     return queue != null;
   }
 
-  /** The database of the next command, which follows the SELECTs that are queued. */
+  /** Returns the database for the next command, taking queued SELECTs into account. */
   int database(int selected) {
     return queue == null ? selected : queue.database();
   }
 
-  /** The number of queued commands, or -1 if no MULTI is open. */
+  /** Returns the number of queued commands, or -1 if no MULTI is open. */
   int queued() {
     return queue == null ? -1 : queue.commands().size();
   }
@@ -107,7 +108,10 @@ final class MultiState {
     watched.clear();
   }
 
-  /** Throws {@link CommandError} for a WATCH inside a MULTI, or of too many keys. */
+  /**
+   * Validates a WATCH. Throws {@link CommandError} if it is inside a MULTI or exceeds the limits on
+   * watched keys.
+   */
   void check(Invocation watch) {
     if (queue != null) {
       throw new CommandError("ERR WATCH inside MULTI is not allowed");
@@ -137,7 +141,7 @@ final class MultiState {
   /**
    * Returns the reply to a rejected command, and makes an open MULTI fail.
    *
-   * @param spec null for an unknown command
+   * @param spec the rejected command, or null if it is unknown
    */
   Reply reject(@Nullable CommandSpec spec, Reply error) {
     if (spec != null
@@ -153,9 +157,10 @@ final class MultiState {
   }
 
   /**
-   * Like {@link #reject}, but in a MULTI only EXEC tells the error, as for the other limits of
-   * size. redis-py would copy the whole command into the text of an earlier error. Celery stores
-   * that text, which is too large again, and its worker exits.
+   * Rejects an oversized command. Unlike in {@link #reject}, the error inside a MULTI is deferred
+   * to EXEC, as for the other size limits. With an earlier error, redis-py would copy the whole
+   * command into its exception message. Celery would then try to store that message, which is also
+   * too large, and its worker would exit.
    */
   Reply rejectOversized(@Nullable CommandSpec spec, Reply.Failure error) {
     if (spec != null) {

@@ -10,23 +10,29 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A command from its arrival to its reply. The port extends it with its own accounting. */
+/**
+ * The state of one command in its connection's {@link CommandQueue}, from arrival until reply. The
+ * balancer's network layer subclasses this class to add its accounting.
+ */
 public class PendingCommand {
-  /** Null if the command is unknown, or was dropped before its name arrived. */
+  /**
+   * The command's definition, or null if the command is unknown or was dropped before its name
+   * arrived.
+   */
   public final @Nullable CommandSpec spec;
 
-  /** The name and the arguments; empty if the connection has dropped the command. */
+  /** The command's name and arguments, or empty if the connection has dropped the command. */
   public final List<ByteString> words;
 
   @Nullable PendingCommand next;
 
-  /** Counts the connection's commands from 1. */
+  /** The command's sequence number on its connection, starting at 1. */
   long number;
 
   /** Whether later commands wait until this one has left the queue. */
   boolean isBarrier;
 
-  /** Whether the command may not start yet. */
+  /** Whether the command is temporarily prevented from starting. */
   boolean isHeld;
 
   boolean isFromCache;
@@ -36,7 +42,10 @@ public class PendingCommand {
 
   boolean isOversized;
 
-  /** Not null while client tracking has yet to register the command's keys. */
+  /**
+   * The reads that CLIENT TRACKING must register before the reply is sent, or null if there are
+   * none left.
+   */
   SessionTracking.@Nullable Reads tracked;
 
   @Nullable Reply reply;
@@ -48,7 +57,10 @@ public class PendingCommand {
     this.words = words;
   }
 
-  /** Makes the command fail with this error instead of starting. That also aborts a MULTI. */
+  /**
+   * Makes the command fail with the given error instead of starting, which also aborts an open
+   * MULTI.
+   */
   public final PendingCommand dropped(Reply error, boolean oversized) {
     dropError = error;
     isOversized = oversized;
@@ -63,7 +75,10 @@ public class PendingCommand {
     return outcome;
   }
 
-  /** Null if the command was answered without the cluster, or from the cache. */
+  /**
+   * Returns the execution result, or null if the command was served from the cache or did not need
+   * the cluster.
+   */
   public final @Nullable JobResult result() {
     return result;
   }
@@ -76,7 +91,10 @@ public class PendingCommand {
     return spec != null && spec.has(CommandFlag.READONLY);
   }
 
-  /** Such a read must not run twice: XREAD would resolve its {@code $} anew, and skip entries. */
+  /**
+   * Returns whether this is a blocking command. Such a command must not be re-executed even if it
+   * is read-only: XREAD would resolve {@code $} again, and skip entries.
+   */
   public final boolean mayBlock() {
     return spec != null && spec.has(CommandFlag.BLOCKING);
   }

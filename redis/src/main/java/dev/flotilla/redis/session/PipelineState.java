@@ -5,22 +5,27 @@ import dev.flotilla.redis.command.CommandSpec;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a connection's errors harmless, whatever its library does next. A <i>pipeline</i> is all
- * that a client sends before it can have read a reply.
+ * Decides how to report transient errors on a connection, so that they are safe however the client
+ * library reacts. A <i>pipeline</i> is everything that a client sends before it can have read a
+ * reply.
  *
- * <p>go-redis and Redisson send commands again after TRYAGAIN or LOADING, the former whole
- * pipelines. So once a command is refused, the rest of its pipeline is refused too.
+ * <p>go-redis and Redisson resend commands after TRYAGAIN or LOADING, and go-redis resends whole
+ * pipelines. Once a command is refused with such an error, the rest of its pipeline is therefore
+ * refused too.
  */
 final class PipelineState {
   static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** How long a blocking command or a subscription may wait at a rate limit. */
+  /** How long a rate limit may delay a blocking command or a subscription. */
   private static final long MAX_BLOCKING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** How long a pipeline's MULTIs may wait at a rate limit. Redisson resends them after 3 s. */
+  /** How long a rate limit may delay a pipeline's MULTIs. Redisson resends them after 3 s. */
   private static final long MAX_MULTI_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** A MULTI of so many commands may wait like a blocking command, or it could never pass. */
+  /**
+   * The number of commands from which a MULTI may be delayed as long as a blocking command. Such a
+   * MULTI could otherwise never get past the rate limit.
+   */
   private static final int LONG_MULTI_COMMANDS = 10_000;
 
   private boolean hasUsedKeys;
@@ -51,16 +56,20 @@ final class PipelineState {
     return refused;
   }
 
-  /** Whether the command must not run. A subscription changes no data, and needs its reply. */
+  /**
+   * Returns whether the command must be refused with the rest of its pipeline. Subscription changes
+   * are exempt, because they modify no data and the client needs their confirmation.
+   */
   boolean refuses(CommandSpec command) {
     return refused && command.needsCluster() && !command.action().changesSubscriptions();
   }
 
   /**
-   * Whether a rate-limited command retries after a pause; if so, counts the pause. Queue workers
-   * exit when a pop or a MULTI fails, and subscribers stop listening.
+   * Returns whether a rate-limited command should be retried after a pause instead of failing, and
+   * if so records the pause. Task queue workers exit when a pop or a MULTI fails, and subscribers
+   * stop listening.
    *
-   * @param queued the commands in the open MULTI, or -1 if there is none
+   * @param queued the number of commands in the open MULTI, or -1 if there is none
    */
   boolean pauses(CommandSpec command, int queued) {
     boolean expectsToWait =
@@ -75,11 +84,13 @@ final class PipelineState {
   }
 
   /**
-   * Whether to answer LOADING, on which Celery's and RQ's workers reconnect, instead of TRYAGAIN,
-   * on which they exit. redis-py then repeats the whole pipeline, so none of it may have taken
-   * effect. Only on a new connection is that certain, because a pipeline may arrive in pieces.
+   * Returns whether to reply with LOADING, which makes Celery and RQ workers reconnect, instead of
+   * TRYAGAIN, which makes them exit. redis-py then resends the whole pipeline, so none of its
+   * commands may have taken effect. Because a pipeline may arrive in fragments, that is in general
+   * certain only on a connection that has not accessed any key yet.
    *
-   * @param standsAlone true for a blocking command or a MULTI, which libraries send alone
+   * @param standsAlone true for a blocking command or a MULTI, which client libraries do not
+   *     pipeline with other commands
    */
   boolean shouldConnectAgain(boolean standsAlone) {
     return !(standsAlone ? pipelineHasUsedKeys : hasUsedKeys);

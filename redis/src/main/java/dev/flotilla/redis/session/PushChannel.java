@@ -12,7 +12,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Stands in for a connection on the engine loop, and turns calls into messages to its loop. */
+/**
+ * A proxy for a connection, used by the engine loop (the event loop that owns subscriptions and key
+ * tracking). Calls are forwarded as messages to the connection's own event loop.
+ */
 final class PushChannel implements Subscriber.Connection {
   private final LoopLink link;
   private final SessionPeer peer;
@@ -20,10 +23,12 @@ final class PushChannel implements Subscriber.Connection {
   private final Supplier<KeyRights> rights;
   private final AtomicLong bytesInMailbox = new AtomicLong();
 
-  /** Confined to the connection's loop. Messages that arrive after closing are dropped. */
+  /** Whether arriving messages are dropped. Confined to the connection's event loop. */
   private boolean closed;
 
-  /** Confined to the engine loop. */
+  /**
+   * Whether the undelivered messages have exceeded their size limit. Confined to the engine loop.
+   */
   private boolean overflowed;
 
   PushChannel(LoopLink link, SessionPeer peer, CommandQueue queue, Supplier<KeyRights> rights) {
@@ -51,7 +56,10 @@ final class PushChannel implements Subscriber.Connection {
     push(message, peer::push);
   }
 
-  /** Has the connection's loop write the content. A client that is too far behind is closed. */
+  /**
+   * Passes the content to {@code write} on the connection's event loop. Disconnects a client that
+   * has too much unread output.
+   */
   void push(Reply content, Consumer<Reply> write) {
     long bytes = RespEncoder.heapBytes(RespVersion.RESP2, content);
     if (overflowed) {

@@ -14,9 +14,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts the commands of one connection, and sends their replies, both in the order of their
- * arrival. Most commands start at once. A <i>barrier</i>, such as WATCH or BLPOP, waits for all
- * earlier ones, and the later ones wait for it. Only the connection's loop may use a session.
+ * Starts the commands of one connection and sends their replies, both in arrival order. Most
+ * commands start immediately. A <i>barrier</i>, such as WATCH or BLPOP, waits for all earlier
+ * commands, and later commands wait for it. Once a command is <i>refused</i> with a transient
+ * error, so is the rest of its pipeline (see {@link PipelineState}). A session is confined to its
+ * connection's event loop.
  */
 public final class RedisSession {
   private final SessionContext context;
@@ -30,15 +32,17 @@ public final class RedisSession {
 
   private long largeBytes;
 
-  /** Guards {@link #advance} against its own callbacks. */
+  /** Prevents reentrant calls of {@link #advance}. */
   private boolean advancing;
 
-  /** The number of the latest command that the cache cannot answer. */
+  /** The sequence number of the latest command that cannot be served from the cache. */
   private long lastUncacheable;
 
   /**
-   * @param rights gives the client's current rights, on any thread
-   * @param readsStale whether the connection's port lets reads be a moment old
+   * Creates a session.
+   *
+   * @param rights supplies the client's current permissions; may be called from any thread
+   * @param readsStale whether the port that the client connected to allows slightly stale reads
    */
   public RedisSession(
       SessionContext context, SessionPeer peer, Supplier<KeyRights> rights, boolean readsStale) {
@@ -54,7 +58,7 @@ public final class RedisSession {
         new CommandDispatcher(context, peer, rights, source, queue, multi, readsStale);
   }
 
-  /** Queues a command. It does not start before {@link #advance}. */
+  /** Queues a command, which does not start until {@link #advance} is called. */
   public void submit(PendingCommand command) {
     if (source.isClosed()) {
       return;
@@ -78,7 +82,10 @@ public final class RedisSession {
     };
   }
 
-  /** Notes that the client may have gone. Its commands still run, but get no late retry. */
+  /**
+   * Records that the input has ended, so the client may be gone. Queued commands still run, but are
+   * not retried after a long delay.
+   */
   public void endInput() {
     source.endInput();
   }
@@ -94,7 +101,7 @@ public final class RedisSession {
     return true;
   }
 
-  /** Whether commands that are submitted now will be refused. */
+  /** Returns whether a command submitted at this point would be refused. */
   public boolean isRefusing() {
     return queue.pipeline.isRefused() && continuesPipeline();
   }
@@ -106,8 +113,8 @@ public final class RedisSession {
   }
 
   /**
-   * Drops the commands that have not started. The others may still take effect, but a blocking one
-   * only if its commit has been sent.
+   * Closes the session, and drops the commands that have not started. Started commands may still
+   * take effect, but a blocking command only if its commit has already been sent.
    */
   public void close() {
     source.close();
@@ -122,7 +129,10 @@ public final class RedisSession {
     tracking.turnOff();
   }
 
-  /** Ends a blocked command as its timeout would, or with an error. False if none is blocked. */
+  /**
+   * Ends a blocked command as if it had timed out, or with an error. Returns false if no command is
+   * blocked.
+   */
   public boolean unblock(boolean asError) {
     return queue.isBlocked() && dispatcher.unblock(asError ? BlockingJob.UNBLOCKED : null);
   }
@@ -135,22 +145,27 @@ public final class RedisSession {
     return subscriptions.counts;
   }
 
-  /** The database of the next command, which follows the SELECTs that a MULTI has queued. */
+  /**
+   * Returns the database for the next command, taking the SELECTs queued in a MULTI into account.
+   */
   public int database() {
     return dispatcher.database();
   }
 
-  /** The number of commands in the open MULTI, or -1 if there is none. */
+  /** Returns the number of commands in the open MULTI, or -1 if there is none. */
   public int queuedInMulti() {
     return multi.queued();
   }
 
-  /** The approximate memory of the open MULTI and of the watched keys. */
+  /** Returns the estimated memory of the open MULTI and the watched keys. */
   public long keptBytes() {
     return multi.heapBytes();
   }
 
-  /** Reports what the connection holds of the memory for large jobs. */
+  /**
+   * Updates this connection's usage of the balancer-wide memory budget for large commands and
+   * replies.
+   */
   public void holdLargeMemory(long inputBytes, long replyBytes) {
     if (inputBytes + replyBytes + largeBytes > 0) {
       source.largeInputBytes = inputBytes;
@@ -159,7 +174,10 @@ public final class RedisSession {
     }
   }
 
-  /** Whether a command or MULTI of this size must wait for a large job or reply. */
+  /**
+   * Returns whether reading a command or MULTI of this size must pause, because other large
+   * commands or replies are using the memory.
+   */
   public boolean pausesInput(long bytes) {
     return context.largeMemory().pausesInput(bytes);
   }
@@ -225,7 +243,8 @@ public final class RedisSession {
   }
 
   private boolean tryToStart(PendingCommand command, CommandSpec spec) {
-    // Reads before a write join its batch, because the cache would cost another round trip.
+    // Reads pipelined before a write are batched with it, because validating the cache would cost
+    // an extra round trip.
     boolean cached =
         lastUncacheable < command.number
             && !multi.isOpen()
@@ -267,7 +286,10 @@ public final class RedisSession {
     return true;
   }
 
-  /** Delays the command or disconnects, if a transient error would break the client. */
+  /**
+   * Delays the command or disconnects, if the client could not cope with a transient error. Returns
+   * whether the error must be suppressed.
+   */
   private boolean avoidsError(PendingCommand command, CommandSpec spec, Reply error) {
     if (!EngineErrors.isTransient(error) || queue.pipeline.refuses(spec)) {
       return false;

@@ -20,10 +20,12 @@ import dev.flotilla.redis.view.CommandContext;
 import java.util.List;
 
 /**
- * The commands that change a {@link RedisSession}. It runs most of them itself.
+ * The commands that change the state of a {@link RedisSession}. The session executes most of them
+ * itself, without a handler.
  *
- * <p>MULTI and DISCARD need no cluster, so nothing refuses them. After a refused MULTI its commands
- * could run one by one, and after a refused DISCARD the connection would stay in its MULTI.
+ * <p>MULTI and DISCARD do not need the cluster, so they never fail with a transient error. If MULTI
+ * failed, the following commands could run non-atomically, and if DISCARD failed, the connection
+ * would remain in its MULTI.
  */
 public final class SessionCommands {
   private SessionCommands() {}
@@ -103,7 +105,7 @@ public final class SessionCommands {
             1,
             KeyPositions.NONE,
             "Forgets the watched keys.",
-            (context, arguments) -> Reply.OK, // in a MULTI, whose EXEC forgets them anyway
+            (context, arguments) -> Reply.OK, // runs only in a MULTI, and EXEC unwatches anyway
             NOSCRIPT,
             LOADING,
             STALE,

@@ -18,10 +18,14 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the sessions of one connection loop share. They reach {@code lanes} and the components after
- * it only by messages through {@code link}.
+ * The dependencies shared by all sessions on one event loop. The components from {@code lanes}
+ * onwards belong to the engine loop (the one event loop that owns the state shared by all
+ * connections), so sessions reach them only by messages through {@code link}.
  *
- * @param maxValueBytes the groups' limit of a value
+ * @param maxValueBytes supplies the cluster's limit on the size of a value
+ * @param directSets sends plain SET commands directly to the router
+ * @param lanes schedules the lanes: queues of commands that share keys and run as one batch
+ * @param idlePops lets equivalent blocking pops share their reads
  */
 public record SessionContext(
     CommandTable table,
@@ -48,7 +52,7 @@ public record SessionContext(
     return result;
   }
 
-  /** The same context for a port with other commands. */
+  /** Returns a copy of this context for a port that offers a different set of commands. */
   public SessionContext withTable(CommandTable other) {
     return new SessionContext(
         other,

@@ -9,49 +9,54 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The connection behind a {@link RedisSession}. Only the connection's own loop calls it. */
+/**
+ * The client connection, as seen by its {@link RedisSession}. All methods are called on the
+ * connection's event loop.
+ */
 public interface SessionPeer {
   /**
-   * Admission control. It is asked before each command starts or joins a MULTI, and may be asked
-   * again after TRYAGAIN.
+   * Applies admission control. Called before each command starts or is queued in a MULTI, and
+   * possibly again after returning TRYAGAIN.
    *
-   * @return null to admit the command, or the error that answers it
+   * @return null to admit the command, or the error to reply with
    */
   @Nullable Reply admit(CommandSpec spec, PendingCommand command);
 
-  /** Whether the connection runs this command itself, as it does AUTH. */
+  /** Returns whether the command is local: executed by the connection itself, like AUTH. */
   boolean isLocal(CommandSpec spec);
 
   /**
-   * Runs a local command. All earlier commands have been answered, and later ones wait for the
-   * result. Local commands in a MULTI run after its commit.
+   * Runs a local command. All earlier commands have completed, and later ones wait for the result.
+   * Local commands in a MULTI run after its commit.
    *
-   * @return completes normally, on any thread
+   * @return a future that always completes normally, on any thread
    */
   CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command);
 
-  /** Sends the reply of the oldest command, which has just left the queue. */
+  /**
+   * Sends the reply of the oldest command, which has just been removed from the session's queue.
+   */
   void reply(PendingCommand answered);
 
-  /** Sends something that answers no command. */
+  /** Sends an out-of-band push message. */
   void push(Reply message);
 
-  /** The size of the replies that the client has not read yet. */
+  /** Returns the size of the replies that the client has not read yet. */
   long unreadBytes();
 
-  /** Reports that a command lacked the right to this key or range. */
+  /** Reports that a command was denied for lack of permission on this key or key prefix. */
   void denied(ByteString key, boolean write);
 
-  /** Reports that the oldest command is blocked. Returns false if too many clients are. */
+  /** Reports that the oldest command is blocked. Returns false if too many clients are blocked. */
   boolean beginWaiting();
 
   void endWaiting();
 
-  /** Closes the connection. A change of subscriptions that is under way gets no reply. */
+  /** Closes the connection. A pending subscription change gets no reply. */
   void disconnect(Subscriber.Fault fault);
 
   RespVersion version();
 
-  /** Whether the next command was sent before the client can have read the last reply. */
+  /** Returns whether the next command was sent before the client could have read the last reply. */
   boolean continuesPipeline();
 }

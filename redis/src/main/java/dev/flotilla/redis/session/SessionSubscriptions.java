@@ -8,11 +8,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards a connection's SUBSCRIBE and UNSUBSCRIBE to its subscriber on the engine loop. */
+/**
+ * Forwards a connection's SUBSCRIBE and UNSUBSCRIBE commands to its {@link Subscriber}, which runs
+ * on the engine loop (the one event loop that owns all subscriptions).
+ */
 final class SessionSubscriptions {
   private record Remote(PushChannel channel, Subscriber subscriber) {}
 
-  /** The subscriptions as of the last confirmation. */
+  /** The subscription counts as of the last confirmation. */
   Subscriber.Counts counts = Subscriber.Counts.NONE;
 
   private final SessionContext context;
@@ -51,7 +54,7 @@ final class SessionSubscriptions {
     queue.answer(command, reply, CommandOutcome.insteadOfRunning(reply));
   }
 
-  /** Ends all subscriptions without a confirmation. No message follows. */
+  /** Ends all subscriptions without a confirmation. No further message is delivered. */
   void close() {
     if (remote != null) {
       remote.channel.close();

@@ -19,18 +19,21 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection's side of CLIENT TRACKING. The tracked keys are on the engine loop, so a reply waits
- * until that loop has registered its keys. Any invalidation that is due already then follows the
- * reply directly, through the same mailbox.
+ * The per-connection side of CLIENT TRACKING. The table of tracked keys belongs to the engine loop
+ * (the one event loop that owns the state shared by all connections), so a reply is delayed until
+ * that loop has registered the keys that were read. An invalidation that is already due then
+ * directly follows the reply, through the same ordered channel.
  *
- * <p>The engine loop calls the methods of {@link InvalidationInbox}, and the connection's the rest.
+ * <p>The methods of {@link InvalidationInbox} are called on the engine loop, and all others on the
+ * connection's event loop.
  */
 public final class SessionTracking implements InvalidationInbox {
   /**
-   * What is needed to register a command's reads.
+   * The information needed to register a command's reads.
    *
-   * @param clock the count of changes when the command started
-   * @param fromCache collects the change revisions of the keys that the cache has answered
+   * @param clock the logical clock (a count of key changes) when the command started
+   * @param fromCache collects the keys served from the cache, each with the revision of its last
+   *     change
    * @param chosen whether CLIENT CACHING preceded the command
    */
   record Reads(long clock, Map<ByteString, Long> fromCache, boolean chosen, boolean isExec) {}
@@ -40,7 +43,7 @@ public final class SessionTracking implements InvalidationInbox {
   private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate");
   private static final Reply BROKEN = Reply.bulk("tracking-redir-broken");
 
-  /** The clock of a MULTI that started without tracking, and may turn it on. */
+  /** The clock value for a MULTI that started with tracking off, and may turn it on. */
   private static final long UNTRACKED = -1;
 
   private final SessionContext context;
@@ -67,7 +70,7 @@ public final class SessionTracking implements InvalidationInbox {
     this.isSubscriber = isSubscriber;
   }
 
-  /** Null while tracking is off. */
+  /** Returns the tracking mode, or null if tracking is off. */
   public @Nullable TrackingMode mode() {
     return mode;
   }
@@ -76,7 +79,10 @@ public final class SessionTracking implements InvalidationInbox {
     return redirect;
   }
 
-  /** Turns tracking on, or changes its mode. Completes when changes should be arriving. */
+  /**
+   * Turns tracking on, or changes its mode. The future completes when the watch for key changes is
+   * live, or the wait for it has timed out.
+   */
   public CompletableFuture<Boolean> turnOn(TrackingMode next, Tracker.@Nullable Redirect to) {
     if (source.isClosed()) {
       return CompletableFuture.completedFuture(false);
@@ -103,7 +109,10 @@ public final class SessionTracking implements InvalidationInbox {
     chosen = false;
   }
 
-  /** Makes the next command, or the next MULTI, the exception to OPTIN or OPTOUT. */
+  /**
+   * Implements CLIENT CACHING: overrides the default of OPTIN or OPTOUT for the next command or
+   * MULTI.
+   */
   public void chooseNext() {
     chosen = true;
   }
@@ -113,7 +122,10 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   /**
-   * @param keepsChoice whether the command concerns the connection, or leaves a MULTI open
+   * Prepares to track the reads of a command that has just started.
+   *
+   * @param keepsChoice whether a preceding CLIENT CACHING stays in effect, because the command only
+   *     concerns the connection or leaves a MULTI open
    */
   void started(PendingCommand command, CommandSpec spec, boolean keepsChoice) {
     boolean isExec = spec.action() == SessionAction.EXEC;
@@ -124,7 +136,7 @@ public final class SessionTracking implements InvalidationInbox {
     }
   }
 
-  /** Registers the keys of the answered commands at the head of the queue, in order. */
+  /** Registers the keys of the completed commands at the head of the queue, in order. */
   void registerAnswered(CommandQueue queue) {
     PendingCommand command = queue.head();
     while (command != null

@@ -7,7 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that guard a connection's next EXEC. */
+/**
+ * The keys that a connection has passed to WATCH, with the revisions that its next EXEC validates.
+ */
 final class WatchedKeys {
   /** The approximate heap overhead of one key. */
   private static final long KEY_BYTES = 128;
@@ -16,7 +18,10 @@ final class WatchedKeys {
   private long nameBytes;
   private boolean failed;
 
-  /** The error if this WATCH would exceed the limits on watched keys, or else null. */
+  /**
+   * Returns the error message if this WATCH would exceed the limits on watched keys, and null
+   * otherwise.
+   */
   @Nullable String refusalOf(Invocation watch, InputLimits limits) {
     if (revisions.size() + watch.keys().size() > limits.maxKeys()) {
       return limits.tooManyKeys("a connection may watch");
@@ -35,7 +40,10 @@ final class WatchedKeys {
     }
   }
 
-  /** The client may ignore a WATCH's error, so its next EXEC must fail rather than run. */
+  /**
+   * Records a failed WATCH. The client may ignore the error, so its next EXEC must fail rather than
+   * run unprotected.
+   */
   void noteFailedWatch() {
     failed = true;
   }
@@ -48,7 +56,7 @@ final class WatchedKeys {
     return failed;
   }
 
-  /** The change revision of each key. */
+  /** Returns the revision of each key's last change, as of the time it was first watched. */
   Map<ByteString, Long> revisions() {
     return revisions;
   }

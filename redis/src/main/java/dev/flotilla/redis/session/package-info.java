@@ -1,10 +1,10 @@
 /**
- * The protocol state of one connection: its pipeline, its MULTI, its subscriptions and its
- * tracking.
+ * Per-connection session state of the Redis protocol: pipelining, MULTI and WATCH, subscriptions,
+ * and CLIENT TRACKING.
  *
- * <p>A command stays in the connection's {@code CommandQueue} from its arrival to its reply. {@code
- * RedisSession} decides when it starts, and {@code CommandDispatcher} where it runs. All classes
- * are confined to the connection's loop, unless they say otherwise.
+ * <p>A command stays in the connection's {@code CommandQueue} from its arrival until its reply is
+ * sent. {@code RedisSession} decides when it starts, and {@code CommandDispatcher} decides where it
+ * runs. All classes are confined to the connection's event loop, unless documented otherwise.
  */
 @NullMarked
 package dev.flotilla.redis.session;

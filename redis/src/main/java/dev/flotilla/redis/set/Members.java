@@ -8,8 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Members in replies. Redis happens to return a small set of integers in ascending order, and
- * programs have come to rely on it.
+ * Orders set members for replies. Redis happens to return a small set of integers in ascending
+ * order, and applications rely on that.
  */
 final class Members {
   private static final int MAX_ORDERED = 512;

@@ -23,9 +23,16 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Unions, intersections and differences of sets. */
+/**
+ * The commands that compute unions, intersections and differences of sets. A set is a B+tree whose
+ * pages are loaded on demand: a run of a command that needs an unloaded page is discarded, and
+ * repeated once the page has been fetched.
+ */
 final class SetAlgebra {
-  /** An intersection with a limit reads at least so many members, and then four times as many. */
+  /**
+   * The minimum number of members that an intersection with a limit examines in its first step.
+   * Each further step quadruples the total.
+   */
   private static final long FIRST_WINDOW = 256;
 
   private static final long WINDOW_GROWTH = 4;
@@ -196,7 +203,10 @@ final class SetAlgebra {
     return common;
   }
 
-  /** A set that lacks a page may have the member, so the pages of the next are read with it. */
+  /**
+   * Returns whether every set may contain the member. A set with an unloaded page counts as a
+   * match, so that the pages of the remaining sets are requested in the same round trip.
+   */
   private static boolean isInAll(List<TreeMembers> sets, ByteString member) {
     for (TreeMembers set : sets) {
       if (!set.contains(member) && !set.incomplete()) {

@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** The family of sets, and those of its commands that deal with single members. */
+/** Registers all set commands, and implements those that work on individual members. */
 public final class SetMemberCommands {
   private SetMemberCommands() {}
 
@@ -153,7 +153,8 @@ public final class SetMemberCommands {
       return Reply.flag(source.contains(member));
     }
     TreeMembers destination = TreeMembers.open(context, arguments.get(2));
-    // While the source lacks a page, go on to find those that the destination lacks.
+    // If a B+tree page of the source is not loaded, the command will be rerun. Continue anyway, so
+    // that the destination's missing pages are fetched too.
     if (!source.remove(member) && !source.incomplete()) {
       return Reply.ZERO;
     }

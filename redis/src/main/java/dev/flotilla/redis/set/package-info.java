@@ -1,4 +1,4 @@
-/** The commands of sets. */
+/** Redis's set commands. */
 @NullMarked
 package dev.flotilla.redis.set;
 

@@ -11,7 +11,7 @@ import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
-/** SORT and SORT_RO. */
+/** Registers the SORT and SORT_RO commands. */
 public final class SortCommands {
   private static final String SYNTAX =
       " key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA]";

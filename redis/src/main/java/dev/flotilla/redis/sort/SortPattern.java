@@ -11,8 +11,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows BY or GET. An element takes the place of the first star, and that names a string, or
- * before {@code ->field} a hash. {@code #} is the element itself.
+ * The pattern of a BY or GET option of SORT. Substituting an element for the first {@code *} yields
+ * the key of a string, or the key of a hash if the pattern ends in {@code ->field}. The pattern
+ * {@code #} denotes the element itself.
  */
 final class SortPattern {
   static final SortPattern ELEMENT = new SortPattern(ByteString.copyFromUtf8("#"));
@@ -20,7 +21,10 @@ final class SortPattern {
   private final ByteString text;
   private final boolean isElement;
 
-  /** -1 = there is none, so it names no key. */
+  /**
+   * The index of the first {@code *}, or -1 if there is none, in which case the pattern refers to
+   * no key.
+   */
   private final int star;
 
   private final int keyEnd;
@@ -39,9 +43,10 @@ final class SortPattern {
   }
 
   /**
-   * Null if the key or its field is absent, or the key has another type.
+   * Returns the value that this pattern selects for an element, or null if the key or field is
+   * absent or the key has the wrong type.
    *
-   * @throws CommandError if the caller may not read the key
+   * @throws CommandError if the client may not read the key
    */
   @Nullable ByteString valueFor(CommandContext context, ByteString element) {
     if (!namesKeys()) {

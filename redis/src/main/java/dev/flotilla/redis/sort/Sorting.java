@@ -23,15 +23,18 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One call of SORT. */
+/** Parses and executes one SORT or SORT_RO command. */
 final class Sorting {
-  /** The work for sorting one element or looking up one value, as so many bytes. */
+  /**
+   * The cost of sorting one element or looking up one value, charged to the command's work budget,
+   * which is measured in bytes.
+   */
   private static final int ELEMENT_COST = 64;
 
   private static final Comparator<ByteString> BYTES =
       ByteString.unsignedLexicographicalComparator();
 
-  /** An element with what it is sorted by. Equal numbers are sorted by their texts. */
+  /** An element with its sort key. Elements with equal numbers are ordered by {@code text}. */
   private record Weighed(ByteString element, double number, @Nullable ByteString text) {}
 
   private static final Comparator<Weighed> ASCENDING =
@@ -87,14 +90,14 @@ final class Sorting {
     }
   }
 
-  /** The elements within the limit, in their order. */
+  /** Returns the elements that LIMIT selects, in result order. */
   private List<ByteString> select(ByteString key) {
     Item item = context.get(key);
     return switch (item == null ? KeyType.LIST : item.knownType()) {
       case LIST -> select(TreeList.open(context, key), element -> element);
       case ZSET -> select(TreeZSet.open(context, key), TreeZSet.Scored::member);
       case SET -> {
-        // A set has no order to keep, so Redis gives it one where the result may be stored.
+        // A set has no defined order, so Redis sorts it alphabetically if the result may be stored.
         if (keepsOrder && (destination != null || context.inScript())) {
           keepsOrder = false;
           alphabetical = true;
@@ -151,7 +154,7 @@ final class Sorting {
     if (whole.isPresent()) {
       return (double) whole.getAsLong();
     }
-    // Adding zero makes the two zeros equal.
+    // Adding 0.0 normalizes -0.0 to 0.0.
     return 0.0
         + Floats.parseWeight(text)
             .orElseThrow(

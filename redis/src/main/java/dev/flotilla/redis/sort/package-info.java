@@ -1,4 +1,7 @@
-/** SORT, which orders a list, a set or a sorted set, also by other keys. */
+/**
+ * Redis's SORT command, which orders the elements of a list, set or sorted set, optionally by the
+ * values of other keys.
+ */
 @NullMarked
 package dev.flotilla.redis.sort;
 

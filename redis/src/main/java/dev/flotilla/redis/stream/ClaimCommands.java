@@ -20,12 +20,12 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** XCLAIM and XAUTOCLAIM, with which a consumer takes over pending entries. */
+/** The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending stream entries. */
 final class ClaimCommands {
   private static final long DEFAULT_COUNT = 100;
   private static final long MAX_COUNT = Long.MAX_VALUE / 16;
 
-  /** XAUTOCLAIM looks at this many entries for each one that it may claim. */
+  /** The number of pending entries that XAUTOCLAIM examines for each entry that it may claim. */
   private static final int ATTEMPTS = 10;
 
   private ClaimCommands() {}
@@ -53,14 +53,17 @@ final class ClaimCommands {
             OpenGroup.LEVEL);
   }
 
-  /** The terms on which a command claims entries, and those that it has claimed. */
+  /** The options of one claiming command, and the entries that it has claimed so far. */
   private static final class Claim {
     final long now;
     final long minIdleMillis;
     final List<Reply> claimed = new ArrayList<>();
     long deliveredAtMillis;
 
-    /** Negative if they are counted. */
+    /**
+     * The delivery count set by RETRYCOUNT, or negative to derive it from each entry's previous
+     * count.
+     */
     long deliveries = -1;
 
     boolean onlyIds;

@@ -22,7 +22,7 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
-/** XGROUP. */
+/** The subcommands of XGROUP, which manage a stream's consumer groups and their consumers. */
 final class ConsumerGroupCommands {
   private ConsumerGroupCommands() {}
 

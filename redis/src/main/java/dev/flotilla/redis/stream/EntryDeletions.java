@@ -20,7 +20,10 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that delete a stream's entries by their ids. */
+/**
+ * The commands that delete stream entries by ID: XDEL, XDELEX and XACKDEL. An instance executes one
+ * command.
+ */
 final class EntryDeletions {
   private static final String SYNTAX = GroupReferences.SYNTAX + " IDS numids id [id ...]";
   private static final Reply NOT_FOUND = Reply.integer(-1);

@@ -13,7 +13,10 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one XINFO says of groups and consumers. All of it together must fit into a reply. */
+/**
+ * Builds the descriptions of consumer groups and consumers for one XINFO reply, and checks their
+ * total size against the command's limits.
+ */
 final class GroupInfo {
   private long elements;
   private long bytes;
@@ -23,7 +26,7 @@ final class GroupInfo {
     this.limits = limits;
   }
 
-  /** For XINFO GROUPS. */
+  /** Describes a group for XINFO GROUPS. */
   Reply brief(OpenGroup group) {
     List<Reply> info = new ArrayList<>();
     put(info, "name", name(group.group().name()));
@@ -33,7 +36,7 @@ final class GroupInfo {
     return Reply.map(info);
   }
 
-  /** For XINFO CONSUMERS. */
+  /** Describes a consumer for XINFO CONSUMERS. */
   Reply brief(OpenGroup group, Consumer consumer, long now) {
     long active = consumer.activeAtMillis();
     List<Reply> info = new ArrayList<>();
@@ -48,9 +51,9 @@ final class GroupInfo {
   }
 
   /**
-   * For XINFO STREAM FULL.
+   * Describes a group for XINFO STREAM FULL.
    *
-   * @param count of the pending entries in each list
+   * @param count the maximum number of pending entries to list for the group and for each consumer
    */
   Reply full(OpenGroup group, long count) {
     List<Reply> pending = new ArrayList<>();

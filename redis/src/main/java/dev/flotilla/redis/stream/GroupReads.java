@@ -18,7 +18,7 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One run of XREADGROUP. */
+/** The XREADGROUP command. An instance executes the command once. */
 final class GroupReads {
   private final CommandContext context;
   private final ReadOptions options;
@@ -68,7 +68,8 @@ final class GroupReads {
     TreeStream stream = TreeStream.open(context, key);
     OpenGroup group = OpenGroup.find(stream, member.group());
     if (group == null && context.isDiscarded()) {
-      // The other streams may lack pages too.
+      // Some data is not loaded yet, so the command will be rerun. Continue with the other streams,
+      // so that their missing B+tree pages are fetched too.
       return;
     }
     if (group == null) {
@@ -84,7 +85,7 @@ final class GroupReads {
     group.save(consumer, gain, now);
   }
 
-  /** The highest id means the same as {@code >}, as in Redis. */
+  /** Parses the ID after which to read. As in Redis, the maximum ID is equivalent to {@code >}. */
   private static Id parseAfter(ByteString argument) {
     if (StreamIds.is(argument, '$') || StreamIds.is(argument, '+')) {
       throw new CommandError(

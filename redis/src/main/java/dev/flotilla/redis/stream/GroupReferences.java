@@ -11,7 +11,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The references of a stream's consumer groups to its entries, for commands that delete entries.
+ * The references from a stream's consumer groups to its entries, for commands that delete entries.
+ * A group references an entry until it has read and acknowledged that entry.
  */
 final class GroupReferences {
   static final String SYNTAX = "[KEEPREF | DELREF | ACKED]";
@@ -19,7 +20,7 @@ final class GroupReferences {
   private static final int FIRST_SLICE = 16;
   private static final int LARGEST_SLICE = 16_384;
 
-  /** What a deletion does about the groups. */
+  /** How a deletion treats the references of consumer groups. */
   enum Policy {
     /** A deleted entry stays pending. */
     KEEPREF,
@@ -55,7 +56,10 @@ final class GroupReferences {
     pending.forEach(group -> group.remove(id));
   }
 
-  /** Removes the references to the stream's first entries. As in Redis, dangling ones stay. */
+  /**
+   * Removes the stream's first {@code count} entries from all pending lists. As in Redis,
+   * references to entries that were deleted earlier remain.
+   */
   void removeForFirst(long count) {
     for (TreeStream.Item last : stream.range(count - 1, count)) {
       List<Id> ids = pendingIds(Id.MIN, last.id(), Long.MAX_VALUE);
@@ -64,12 +68,12 @@ final class GroupReferences {
   }
 
   /**
-   * Finds the oldest entries without a reference. They lie between the pending entries, so they
-   * need not be read.
+   * Finds the oldest unreferenced entries. These are the gaps between the pending entries, so the
+   * entries themselves need not be read.
    *
-   * @param endRank the search ends before the entry with this rank
-   * @param maxSkipped the search ends after passing about so many pending entries
-   * @return ascending ranges of ranks, with at most {@code count} entries in all
+   * @param endRank the rank (0-based position in the stream) before which the search ends
+   * @param maxSkipped the approximate number of pending entries after which the search ends
+   * @return ascending ranges of ranks, with at most {@code count} entries in total
    */
   List<IndexRange> unreferenced(long count, long endRank, long maxSkipped) {
     long end = Math.min(endRank, stream.countBelow(lastReadByAll, true));
@@ -98,7 +102,7 @@ final class GroupReferences {
     return stream.incomplete() ? List.of() : ranges;
   }
 
-  /** Returns the lowest ids in a range that are pending in any group. */
+  /** Returns the lowest {@code count} IDs in a range that are pending in any group. */
   private List<Id> pendingIds(Id first, Id last, long count) {
     return pending.stream()
         .flatMap(group -> group.between(first, last, count).stream())

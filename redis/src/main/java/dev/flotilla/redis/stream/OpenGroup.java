@@ -17,12 +17,18 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One consumer group of a stream, as one command works on it. */
+/** A consumer group of a stream, opened for reading and modification by one command. */
 final class OpenGroup {
-  /** The stored form of groups is new in this level. */
+  /**
+   * The feature level (the cluster-wide version that enables new formats) that introduced the
+   * storage format of consumer groups.
+   */
   static final CommandTrait LEVEL = new CommandTrait.Level(Levels.V0_5);
 
-  /** A consumer that finds nothing is noted as seen this often, so that most polls only read. */
+  /**
+   * The minimum interval between updates of the seen time of a consumer that receives nothing, so
+   * that most polls need no write.
+   */
   private static final long SEEN_EVERY_MILLIS = 10_000;
 
   final TreeStream stream;
@@ -41,7 +47,7 @@ final class OpenGroup {
     this.pending = stream.groups().pending(group);
   }
 
-  /** Null if the stream or the group is absent. */
+  /** Opens a group, or returns null if the stream or the group does not exist. */
   static @Nullable OpenGroup find(TreeStream stream, ByteString name) {
     Group group = stream.groups().find(name);
     return group == null ? null : new OpenGroup(stream, group);
@@ -59,7 +65,10 @@ final class OpenGroup {
     return noGroup("No such key '", key, "' or consumer group '", name, "'" + ending);
   }
 
-  /** For the subcommands of XGROUP and XINFO, which have opened a stream that exists. */
+  /**
+   * Opens the group named by an XGROUP or XINFO subcommand, or throws NOGROUP. The stream must
+   * exist.
+   */
   static OpenGroup ofSubcommand(TreeStream stream, List<ByteString> arguments) {
     ByteString name = arguments.get(3);
     OpenGroup group = find(stream, name);
@@ -94,12 +103,15 @@ final class OpenGroup {
     stream.groups().update(group);
   }
 
-  /** Moves the group past entries that follow its last one. */
+  /**
+   * Advances the group's last delivered ID and entries-read counter past the given entries, which
+   * must directly follow that ID.
+   */
   void pass(List<TreeStream.Item> entries) {
     long read = group.entriesRead();
     Id last = group.lastId();
     if (header.entriesAdded() != 0 && stream.countBelow(last, true) == 0) {
-      // A trim may have taken entries that the group was never given.
+      // Trimming may have removed entries that were never delivered to the group.
       read = StreamGroups.UNKNOWN;
     }
     for (TreeStream.Item entry : entries) {
@@ -113,7 +125,7 @@ final class OpenGroup {
     moveTo(last, read);
   }
 
-  /** The number of entries that the group has not been given, or nil if that is unknown. */
+  /** Returns the number of entries not yet delivered to the group, or nil if that is unknown. */
   Reply lag() {
     if (header.entriesAdded() == 0 || stream.isEmpty()) {
       return Reply.ZERO;
@@ -140,7 +152,6 @@ final class OpenGroup {
     return firstId;
   }
 
-  /** It is created if it is new. */
   Consumer consumer(CommandContext context, ByteString key, ByteString name, long nowMillis) {
     Consumer known = consumers.find(name);
     if (known != null) {
@@ -150,15 +161,18 @@ final class OpenGroup {
     return consumers.create(name, nowMillis);
   }
 
-  /** What a consumer's attempt to read or claim has brought it. */
+  /** What a consumer received from an attempt to read or claim entries. */
   enum Gain {
     NOTHING,
     ENTRIES,
-    /** Entries have become its own, which makes it active. */
+    /** The consumer became the owner of pending entries, which updates its active time. */
     PENDING_ENTRIES
   }
 
-  /** Notes a consumer's attempt, and saves the stream if anything has changed. */
+  /**
+   * Updates the consumer's seen and active times after an attempt to read or claim, and saves the
+   * stream if anything has changed.
+   */
   void save(Consumer consumer, Gain gain, long nowMillis) {
     if (gain != Gain.NOTHING || nowMillis - consumer.seenAtMillis() >= SEEN_EVERY_MILLIS) {
       long active = gain == Gain.PENDING_ENTRIES ? nowMillis : consumer.activeAtMillis();

@@ -20,9 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** XACK and XPENDING. */
+/**
+ * The XACK and XPENDING commands, which acknowledge and list a consumer group's pending entries.
+ */
 final class PendingCommands {
-  // A search for idle entries looks at ever larger slices, because each may cost a read.
+  // A search for idle entries examines batches of growing size, because each batch may cost a read
+  // from the cluster.
   private static final long FIRST_SLICE = 256;
   private static final long LARGEST_SLICE = 65_536;
 

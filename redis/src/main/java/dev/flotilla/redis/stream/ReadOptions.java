@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of XREAD and XREADGROUP.
+ * The parsed arguments of XREAD or XREADGROUP.
  *
- * @param count 0 if none is given
- * @param member null for XREAD
+ * @param count the COUNT option, or 0 if it is absent
+ * @param member the GROUP option, or null for XREAD
  */
 record ReadOptions(
     long count,
@@ -23,7 +23,7 @@ record ReadOptions(
     List<ByteString> ids) {
   private static final long DOES_NOT_BLOCK = -1;
 
-  /** Who reads. */
+  /** The consumer group and consumer on whose behalf XREADGROUP reads. */
   record Member(ByteString group, ByteString consumer) {}
 
   static ReadOptions parse(List<ByteString> arguments, boolean ofGroup, boolean inScript) {

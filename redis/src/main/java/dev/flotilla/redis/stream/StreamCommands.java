@@ -24,8 +24,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The family of streams, and those of its commands that write. An entry's payload is its fields and
- * values as {@link PackedStrings}.
+ * Registers all stream commands, and implements XADD, XTRIM and XSETID. An entry's payload is its
+ * fields and values, encoded by {@link PackedStrings}.
  */
 public final class StreamCommands {
   private static final String TRIMMING =
@@ -75,10 +75,10 @@ public final class StreamCommands {
   }
 
   /**
-   * The id that XADD asks for.
+   * The ID argument of XADD.
    *
-   * @param given null for {@code *}
-   * @param exact false if the sequence number is to be chosen
+   * @param given the specified ID, or null for {@code *}
+   * @param exact false if the sequence number must be generated
    */
   private record Wanted(TreeStream.@Nullable Id given, boolean exact) {
     static Wanted parse(ByteString argument) {
@@ -187,7 +187,10 @@ public final class StreamCommands {
     return Reply.OK;
   }
 
-  /** What is not given is -1 or the lowest id. */
+  /**
+   * Parses the arguments of XSETID. ENTRIESADDED defaults to -1, and MAXDELETEDID to the minimum
+   * ID.
+   */
   private static StreamHeader parseHeader(List<ByteString> arguments) {
     Id last = StreamIds.parse(arguments.get(2), 0);
     long added = -1;

@@ -8,19 +8,23 @@ import dev.flotilla.redis.view.CommandError;
 import java.nio.ByteBuffer;
 
 /**
- * What a stream remembers beyond its entries. It is stored as five big-endian numbers of 64 bits.
+ * The metadata of a stream, stored as five big-endian 64-bit integers.
  *
- * @param lastId new entries lie above it, even if its entry is gone
- * @param entriesAdded in the stream's life
- * @param maxDeletedId the highest that XDEL has removed
+ * @param lastId the last generated ID; new entries must have a greater ID, even if that entry has
+ *     been deleted
+ * @param entriesAdded the number of entries ever added to the stream
+ * @param maxDeletedId the greatest ID that XDEL has removed
  */
 public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
     implements CollectionHeader {
   private static final int BYTES = 5 * Long.BYTES;
 
   /**
-   * @param stored empty for a new stream
-   * @throws CommandError if it has another length, because a write would drop the further bytes
+   * Decodes a header.
+   *
+   * @param stored the encoded header, or empty for a new stream
+   * @throws CommandError if the length is unexpected, because rewriting the header would lose any
+   *     additional bytes
    */
   public static StreamHeader decode(ByteString stored) {
     if (stored.isEmpty()) {
@@ -35,10 +39,11 @@ public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
   }
 
   /**
-   * How many of the entries ever added lie up to an id. Like Redis, it knows that only at the ends.
+   * Returns how many of the entries ever added have an ID up to {@code id}. As in Redis, this can
+   * be determined only at either end of the stream.
    *
-   * @param firstId of the entries that are there
-   * @return {@link StreamGroups#UNKNOWN} otherwise
+   * @param firstId the ID of the first entry that is still in the stream
+   * @return the count, or {@link StreamGroups#UNKNOWN} if it cannot be determined
    */
   public long entriesUpTo(Id id, long length, Id firstId) {
     int toLast = id.compareTo(lastId);

@@ -6,9 +6,9 @@ import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandError;
 import java.nio.charset.StandardCharsets;
 
-/** The ids of entries as text: two unsigned numbers with a dash between them. */
+/** Parses and formats stream entry IDs, which are two unsigned integers separated by a dash. */
 final class StreamIds {
-  /** The highest unsigned number. */
+  /** The maximum sequence number, as an unsigned long. */
   static final long HIGHEST = -1;
 
   private static final int MAX_BYTES = 127;
@@ -16,7 +16,9 @@ final class StreamIds {
   private StreamIds() {}
 
   /**
-   * @param sequence for an id that has only its first number
+   * Parses an ID.
+   *
+   * @param sequence the sequence number to use if the argument has only the milliseconds
    */
   static Id parse(ByteString argument, long sequence) {
     if (argument.size() > MAX_BYTES) {
@@ -38,7 +40,7 @@ final class StreamIds {
     }
   }
 
-  /** Also takes {@code -} and {@code +} for the lowest and the highest id. */
+  /** Parses an ID, and also accepts {@code -} and {@code +} for the minimum and maximum ID. */
   static Id parseBound(ByteString argument, long sequence) {
     if (is(argument, '-')) {
       return Id.MIN;
@@ -50,7 +52,9 @@ final class StreamIds {
     return argument.size() == 1 && argument.byteAt(0) == sign;
   }
 
-  /** The start of a range, which {@code (} moves to the next id. */
+  /**
+   * Parses the start of a range. An exclusive bound, prefixed with {@code (}, yields the next ID.
+   */
   static Id parseStart(ByteString argument) {
     if (!isExclusive(argument)) {
       return parseBound(argument, 0);
@@ -62,7 +66,9 @@ final class StreamIds {
     return id.next();
   }
 
-  /** The end of a range, which {@code (} moves to the id before. */
+  /**
+   * Parses the end of a range. An exclusive bound, prefixed with {@code (}, yields the previous ID.
+   */
   static Id parseEnd(ByteString argument) {
     if (!isExclusive(argument)) {
       return parseBound(argument, HIGHEST);

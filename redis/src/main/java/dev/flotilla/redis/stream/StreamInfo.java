@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** XINFO. */
+/** The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. */
 final class StreamInfo {
   static final KeyPositions SECOND = new KeyPositions.Range(2, 2, 1);
 
@@ -73,7 +73,8 @@ final class StreamInfo {
     TreeStream stream = open(context, arguments);
     StreamHeader header = StreamHeader.decode(stream.header());
     List<TreeStream.Item> first = stream.range(0, 1);
-    // There is no radix tree, but clients expect its fields. They count blocks of small entries.
+    // There is no radix tree, but clients expect these fields. Both report the number of nodes that
+    // Redis would need if all entries were small.
     Reply blocks = Reply.integer(Math.ceilDiv(stream.size(), TreeStream.BLOCK_ENTRIES));
     List<Reply> info = new ArrayList<>();
     put(info, "length", Reply.integer(stream.size()));

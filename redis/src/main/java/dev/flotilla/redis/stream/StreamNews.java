@@ -8,11 +8,15 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The entries of one reply, which may be of several streams and together must fit into it. */
+/**
+ * Builds one reply from the entries of one or more streams, and checks their total size against the
+ * command's limits.
+ */
 final class StreamNews {
   /**
-   * A command that hands out entries stops after so many, or after these bytes, and the consumer's
-   * next call gets the rest. An error would stop a consumer with a long backlog for good.
+   * The maximum number of entries that one command delivers to a consumer. At this limit, or at
+   * {@link #MOST_DELIVERED_BYTES}, the command stops and leaves the rest for the next call. An
+   * error would permanently stall a consumer with a long backlog.
    */
   static final int MOST_DELIVERED = 10_000;
 
@@ -29,7 +33,7 @@ final class StreamNews {
     this.limits = limits;
   }
 
-  /** Counts an entry, and gives its reply. */
+  /** Counts an entry towards the limits, and returns its reply. */
   Reply entry(TreeStream.Item item) {
     List<ByteString> fields = item.fields();
     count++;
@@ -39,7 +43,7 @@ final class StreamNews {
     return Reply.array(StreamIds.reply(item.id()), Reply.bulks(fields));
   }
 
-  /** The same for a pending entry that the stream no longer has. */
+  /** Counts a pending entry that has been deleted from the stream, and returns its reply. */
   Reply deleted(Id id) {
     count++;
     return Reply.array(StreamIds.reply(id), Reply.NULL_ARRAY);
@@ -53,7 +57,10 @@ final class StreamNews {
     return Reply.array(entries);
   }
 
-  /** How many more a group may be given. Each stream gets at least one, so that none starves. */
+  /**
+   * Returns how many more entries may be delivered. The result is at least 1, so that no stream is
+   * starved.
+   */
   int room() {
     return (int) Math.max(1, MOST_DELIVERED - count);
   }
@@ -72,7 +79,7 @@ final class StreamNews {
     return flat.isEmpty();
   }
 
-  /** All that was {@linkplain #add added}, by stream. */
+  /** Returns the reply with all {@linkplain #add added} entries, grouped by stream. */
   Reply reply() {
     return new Reply.Versioned(Reply.array(pairs), Reply.map(flat));
   }

@@ -24,7 +24,7 @@ import java.util.List;
 final class StreamReads {
   private static final long ALL = Long.MAX_VALUE;
 
-  /** The count of an XREAD that has waited and names none, as in Redis. */
+  /** The default COUNT of an XREAD that has blocked, as in Redis. */
   private static final long COUNT_AFTER_WAITING = 1000;
 
   private StreamReads() {}

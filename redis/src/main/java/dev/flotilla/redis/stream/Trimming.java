@@ -10,7 +10,11 @@ import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.CommandError;
 import org.jspecify.annotations.Nullable;
 
-/** The options with which XADD and XTRIM remove a stream's oldest entries. */
+/**
+ * Parses and applies the options with which XADD and XTRIM remove a stream's oldest entries.
+ * Approximate trimming ({@code ~}) removes whole <i>blocks</i>: the runs of entries that Redis
+ * would store in one listpack node.
+ */
 final class Trimming {
   private static final long DEFAULT_LIMIT = 100L * TreeStream.BLOCK_ENTRIES;
   private static final long LONG_STREAM = 100L * TreeStream.BLOCK_ENTRIES;
@@ -23,7 +27,7 @@ final class Trimming {
   private boolean approximate;
   private long limit = NOT_GIVEN;
 
-  /** Tells whether one of these options came next. */
+  /** Consumes the next option if it is a trimming option, and returns whether it was. */
   boolean take(Options options) {
     if (options.take("LIMIT", 1)) {
       limit = notNegative(options.next(), "LIMIT");
@@ -50,7 +54,7 @@ final class Trimming {
     return options.next();
   }
 
-  /** Refuses options that do not go together. */
+  /** Rejects invalid combinations of options. */
   void check(boolean required) {
     if (!isGiven() && limit > 0) {
       throw syntax("LIMIT cannot be used without specifying a trimming strategy");
@@ -64,9 +68,9 @@ final class Trimming {
   }
 
   /**
-   * Returns the number of removed entries.
+   * Trims the stream, and returns the number of removed entries.
    *
-   * @param entriesAdded in the stream's life
+   * @param entriesAdded the number of entries ever added to the stream
    */
   long apply(TreeStream stream, long entriesAdded) {
     if (!isGiven()) {
@@ -78,8 +82,8 @@ final class Trimming {
         return 0;
       }
       count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
-      // Only whole blocks go, so most XADDs to a full stream do not write its first pages.
-      // Redis makes an exception for the policies that look at each entry.
+      // Only whole blocks are removed, so most XADDs to a capped stream do not rewrite its first
+      // B+tree pages. As in Redis, the policies that examine each entry are an exception.
       boolean inBlocks = policy == null || policy == Policy.KEEPREF;
       if (inBlocks && count > 0 && count < stream.size() && !stream.incomplete()) {
         count = stream.startOfBlock(count, entriesAdded);
@@ -111,8 +115,9 @@ final class Trimming {
   }
 
   /**
-   * Looking for the end of a block of small entries doubles the cost of an XADD. So a long stream,
-   * such as BullMQ's events, may have one percent too many, and looks about once for each block.
+   * Returns whether approximate trimming can be deferred. Finding the end of a block of small
+   * entries doubles the cost of an XADD. A long stream, such as BullMQ's event stream, may
+   * therefore exceed its limit by one percent, so that the search runs about once per block.
    */
   private static boolean mayWait(TreeStream stream, long excess) {
     return excess < TreeStream.BLOCK_ENTRIES

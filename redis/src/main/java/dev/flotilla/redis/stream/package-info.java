@@ -1,4 +1,4 @@
-/** The commands of streams and of their consumer groups. */
+/** Redis's commands for streams and their consumer groups. */
 @NullMarked
 package dev.flotilla.redis.stream;
 

@@ -23,11 +23,14 @@ import dev.flotilla.redis.view.KeyType;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The commands that see a string as bits. Bit 0 is the highest of the first byte. */
+/**
+ * The commands that treat a string as a bitmap. Bit 0 is the most significant bit of the first
+ * byte.
+ */
 public final class BitCommands {
   private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
 
-  /** The last bit of Redis's largest string. */
+  /** The offset of the last bit in the largest string that Redis allows. */
   private static final long MAX_OFFSET = (1L << 32) - 1;
 
   private BitCommands() {}
@@ -92,17 +95,20 @@ public final class BitCommands {
             READS_STRINGS);
   }
 
-  /** The offset of a bit, which the argument gives in units of so many bits. */
+  /** Parses an offset given in multiples of {@code unit} bits, and returns it in bits. */
   static long offset(ByteString argument, int unit) {
     return Arguments.integer(argument, 0, MAX_OFFSET / unit, BAD_OFFSET) * unit;
   }
 
-  /** Bits beyond the end are clear. */
+  /** Returns whether a bit is set. Bits beyond the end of the string are clear. */
   static boolean bit(ByteString value, long offset) {
     return offset < value.size() * 8L && (value.byteAt((int) (offset >> 3)) & mask(offset)) != 0;
   }
 
-  /** With the lowest bits of a number from an offset on, which end within the string. */
+  /**
+   * Returns the string with the {@code width} bits at {@code offset} replaced by the low bits of
+   * {@code number}. The bits must be within the string.
+   */
   static ByteString withBits(ByteString value, long offset, int width, long number) {
     int first = (int) (offset >> 3);
     byte[] bytes = value.substring(first, (int) ((offset + width - 1) >> 3) + 1).toByteArray();
@@ -182,7 +188,7 @@ public final class BitCommands {
       throw Errors.syntax();
     }
     long start = range.hasNext() ? range.integer() : 0;
-    // Redis looks at the unit before it reads the end.
+    // Redis validates the unit before it parses the end index.
     ByteString end = range.hasNext() ? range.next() : null;
     int unit = unit(range);
     Span span = Span.of(value, start, end == null ? -1 : Arguments.integer(end), unit);
@@ -195,7 +201,7 @@ public final class BitCommands {
         at++;
       }
     }
-    // Without an end, the string counts as followed by zeros.
+    // Without an end index, the string is treated as padded with zeros.
     return Reply.integer(set || end != null || span.from >= span.to ? -1 : span.to);
   }
 
@@ -207,7 +213,10 @@ public final class BitCommands {
     };
   }
 
-  /** The bits from {@code from} up to but without {@code to}, and the bytes that hold them. */
+  /**
+   * The bits from {@code from} (inclusive) to {@code to} (exclusive), and the bytes that contain
+   * them.
+   */
   private record Span(long from, long to, ByteBuffer bytes) {
     static Span of(ByteString value, long start, long end, int unit) {
       long length = value.size() * 8L / unit;

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** BITFIELD and BITFIELD_RO. */
+/**
+ * The BITFIELD and BITFIELD_RO commands, which access integers of arbitrary width within a string.
+ */
 final class BitFields {
   private static final String BAD_ENCODING =
       "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
@@ -40,7 +42,7 @@ final class BitFields {
       return signed ? ~max() : 0;
     }
 
-    /** The number that the lowest bits of this one mean in the field. */
+    /** Truncates a number to the field's width, with sign extension if the field is signed. */
     long wrap(long number) {
       long top = number << (64 - width);
       return signed ? top >> (64 - width) : top >>> (64 - width);
@@ -94,7 +96,7 @@ final class BitFields {
     return Reply.array(replies);
   }
 
-  /** The field's new number. Empty if it overflows, and the step is to fail then. */
+  /** Returns the field's new value, or an empty result if it overflows under OVERFLOW FAIL. */
   private static OptionalLong result(Step step, long before) {
     Field field = step.field;
     long base = step.action == Action.SET ? 0 : before;
@@ -104,7 +106,7 @@ final class BitFields {
       if (step.overflow == Overflow.FAIL) {
         return OptionalLong.empty();
       }
-      // An unsigned SET takes a negative number for a very large one.
+      // A SET of an unsigned field interprets a negative number as a very large one.
       boolean tooLarge = step.operand > 0 || (step.action == Action.SET && !field.signed);
       after =
           step.overflow == Overflow.WRAP ? field.wrap(after) : tooLarge ? field.max() : field.min();

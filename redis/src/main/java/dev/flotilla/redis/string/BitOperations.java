@@ -23,7 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** BITOP. A short or absent string counts as followed by zeros. */
+/** The BITOP command. Shorter or absent strings are treated as padded with zeros. */
 public final class BitOperations {
   private enum Operation {
     AND,
@@ -59,7 +59,8 @@ public final class BitOperations {
     if (operation == Operation.NOT && options.remaining() > 1) {
       throw new CommandError("ERR BITOP NOT must be called with a single source key.");
     }
-    // Each key is passed once, however often it is named.
+    // Each distinct key is processed once. For XOR, a key that occurs an even number of times
+    // cancels out.
     Map<ByteString, Boolean> isNamedOddly = new LinkedHashMap<>();
     options.rest().forEach(key -> isNamedOddly.merge(key, true, Boolean::logicalXor));
     List<ByteString> sources = new ArrayList<>();

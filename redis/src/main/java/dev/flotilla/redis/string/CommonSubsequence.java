@@ -20,15 +20,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * LCS, by the bit-parallel method of Crochemore, Iliopoulos, Pinzon and Reid. In the usual table of
- * lengths, two neighbours in a row differ by at most one. So a cell takes one bit, and one addition
- * computes 64 of them.
+ * The LCS (longest common subsequence) command, using the bit-parallel algorithm of Crochemore,
+ * Iliopoulos, Pinzon and Reid. In the usual dynamic-programming table, adjacent cells of a row
+ * differ by at most one. A cell therefore needs only one bit, and one addition computes 64 cells.
  */
 public final class CommonSubsequence {
-  /** As many as Redis allows by default. */
+  /** The maximum size of the table, which matches Redis's default limit. */
   private static final long MAX_CELLS = 1 << 27;
 
-  /** Bytes that are next to each other in both strings, with their start in each. */
+  /** A run of the subsequence that is contiguous in both strings, with its start offset in each. */
   private record Match(int inFirst, int inSecond, int length) {}
 
   private final byte[] first;
@@ -36,8 +36,8 @@ public final class CommonSubsequence {
   private final int rowWords;
 
   /**
-   * Bit j of row i is clear if byte j of the second string lengthens what that has in common with
-   * the first i bytes of the first.
+   * The table. Bit j of row i is clear if including byte j of the second string lengthens its LCS
+   * with the first i bytes of the first string.
    */
   private final long[] rows;
 
@@ -134,7 +134,8 @@ public final class CommonSubsequence {
   }
 
   private void fill() {
-    // Where the second string has each byte, for the bytes that the first has.
+    // Build a bit mask for each byte value of the first string, which marks its positions in the
+    // second string.
     long[][] places = new long[256][];
     for (byte value : first) {
       if (places[value & 0xff] == null) {
@@ -160,7 +161,10 @@ public final class CommonSubsequence {
     }
   }
 
-  /** The last one first. Of several subsequences with the same length it finds Redis's. */
+  /**
+   * Backtracks through the table, and returns the matches from last to first. Ties between equally
+   * long subsequences are broken as in Redis.
+   */
   private List<Match> matches() {
     List<Match> matches = new ArrayList<>();
     int i = first.length;

@@ -22,7 +22,10 @@ import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 
-/** The commands beside SET that write strings under a condition, from Redis 8.4 and Valkey 9. */
+/**
+ * The commands other than SET that conditionally write or delete strings, and the related DIGEST.
+ * These commands were introduced by Redis 8.4 and Valkey 9.
+ */
 public final class ConditionalWrites {
   private ConditionalWrites() {}
 

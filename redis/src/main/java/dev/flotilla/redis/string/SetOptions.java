@@ -9,7 +9,10 @@ import dev.flotilla.redis.view.ItemSummary;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The options of SET, MSETEX and GETEX. One may be repeated, but not joined with its opposite. */
+/**
+ * The parsed options of SET, MSETEX and GETEX. An option may be repeated, but not combined with a
+ * conflicting one.
+ */
 final class SetOptions {
   enum Condition {
     ALWAYS,
@@ -19,6 +22,7 @@ final class SetOptions {
   }
 
   enum Expiry {
+    /** No expiry option was given. */
     UNNAMED,
     KEEPTTL,
     PERSIST,
@@ -27,7 +31,10 @@ final class SetOptions {
     EXAT,
     PXAT;
 
-    /** The time that this option means with this amount. It must be one of the last four. */
+    /**
+     * Returns the expiration time in epoch milliseconds for this option's argument. Valid only for
+     * EX, PX, EXAT and PXAT.
+     */
     long at(CommandContext context, ByteString amount, String command) {
       long value = Arguments.integer(amount);
       long unit = this == EX || this == EXAT ? 1000 : 1;
@@ -43,7 +50,7 @@ final class SetOptions {
   Expiry expiry = Expiry.UNNAMED;
   boolean returnsOld;
 
-  /** The argument of an expiry that has one. */
+  /** The argument of EX, PX, EXAT or PXAT, or null if none of them was given. */
   @Nullable ByteString amount;
 
   @Nullable ValueComparison comparison;

@@ -259,7 +259,7 @@ public final class StringCommands {
     SetOptions options = SetOptions.ofSet(arguments);
     long expiresAt = options.amount == null ? 0 : options.expiry.at(context, options.amount, "set");
     Reply reply = Reply.OK;
-    // Any other SET needs no read, and so cannot conflict.
+    // Only these options need the old value. Any other SET is a blind write, which cannot conflict.
     if (options.returnsOld
         || options.condition != Condition.ALWAYS
         || options.expiry == Expiry.KEEPTTL) {
@@ -334,7 +334,7 @@ public final class StringCommands {
     while (pairs.hasNext()) {
       ByteString key = pairs.next();
       context.put(key, KeyType.STRING, pairs.next(), 0);
-      context.report(key, KeyEvent.SET); // twice for a key that is named twice
+      context.report(key, KeyEvent.SET); // a repeated key is reported each time
     }
     return Reply.OK;
   }

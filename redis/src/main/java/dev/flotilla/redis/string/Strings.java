@@ -9,14 +9,17 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisLimit;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a key's string, and changes parts of it. */
+/** Helpers with which commands read and modify string values. */
 final class Strings {
-  /** A longer string shares its bytes with the one before a change. */
+  /**
+   * The size up to which a modification copies the string. A longer string becomes a rope that
+   * shares the unchanged bytes.
+   */
   private static final int MAX_COPIED_BYTES = 4096;
 
   private Strings() {}
 
-  /** Null if the key is absent. */
+  /** Returns a key's string, or null if the key is absent. */
   static @Nullable ByteString get(CommandContext context, ByteString key) {
     Item item = context.get(key, KeyType.STRING);
     return item == null ? null : item.value();
@@ -27,9 +30,9 @@ final class Strings {
     return value == null ? ByteString.EMPTY : value;
   }
 
-  /** Filled up with zeros, so that it has {@code length} bytes from the offset on. */
+  /** Returns the value, padded with zeros to at least {@code offset + length} bytes. */
   static ByteString grown(CommandContext context, ByteString value, long offset, int length) {
-    // The view checks the size too, but only after the memory has been spent.
+    // Storing the value checks its size too, but only after the memory has been allocated.
     if (offset > context.maxValueBytes() - length) {
       throw CommandError.exceeding(
           RedisLimit.VALUE_SIZE,
@@ -42,8 +45,9 @@ final class Strings {
   }
 
   /**
-   * With other bytes from an offset on, which end within it. So a script or a pipeline of many
-   * changes to a large bitmap does not copy it for each.
+   * Returns the value with the bytes at {@code offset} overwritten. The replacement must end within
+   * the value. A large value is not copied, which keeps many changes to one bitmap in a script or
+   * pipeline cheap.
    */
   static ByteString replaced(ByteString value, int offset, ByteString part) {
     if (value.size() > MAX_COPIED_BYTES) {
@@ -54,7 +58,7 @@ final class Strings {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
-  /** An index of a range: a negative one counts from the end, and stops at the start. */
+  /** Resolves a range index. A negative index counts from the end, and is clamped to 0. */
   static long fromStart(long index, long length) {
     return index < 0 ? Math.max(0, length + index) : index;
   }

@@ -7,7 +7,10 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** The conditions on a key's current string that SET and DELEX take. */
+/**
+ * The conditions of SET and DELEX, which compare a key's current string or its digest with an
+ * operand.
+ */
 enum ValueComparison {
   IFEQ,
   IFNE,
@@ -23,7 +26,10 @@ enum ValueComparison {
     return HexFormat.of().toHexDigits(Hashing.xxh3_64().hashBytesToLong(value.toByteArray()));
   }
 
-  /** An absent key, whose current string is null, differs from every operand. */
+  /**
+   * Returns whether the condition is met. An absent key, for which {@code current} is null, differs
+   * from every operand.
+   */
   boolean holds(@Nullable ByteString current, ByteString operand) {
     return (current != null && matches(current, operand)) == (this == IFEQ || this == IFDEQ);
   }

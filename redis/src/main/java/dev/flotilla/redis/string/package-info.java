@@ -1,4 +1,4 @@
-/** The commands of strings, which are also counters and arrays of bits. */
+/** Redis's string commands, including those for counters and bitmaps. */
 @NullMarked
 package dev.flotilla.redis.string;
 

@@ -6,16 +6,23 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text that C's {@code strtod} reads to its end, other than "nan".
+ * A parsed floating-point literal: any text that C's {@code strtod} consumes completely, except
+ * "nan".
  *
- * @param digits those of the mantissa, without the point and without leading zeros
- * @param exponent of two if the digits are hexadecimal, and else of ten
+ * @param digits the digits of the mantissa, without the point and without leading zeros
+ * @param exponent the exponent, with base 2 if the digits are hexadecimal and base 10 otherwise
  */
 record FloatLiteral(boolean negative, boolean infinite, boolean hex, String digits, int exponent) {
-  /** Redis's limit for long doubles. It also bounds the arithmetic on the digits. */
+  /**
+   * Redis's limit on the length of a long double's text, which also bounds the cost of arithmetic
+   * on the digits.
+   */
   private static final int MAX_LENGTH = 5 * 1024 - 1;
 
-  /** Beyond this, every number of {@link #MAX_LENGTH} digits is zero or infinite. */
+  /**
+   * The cap on the exponent's magnitude. Beyond it, every number of up to {@link #MAX_LENGTH}
+   * digits rounds to zero or infinity.
+   */
   private static final int MAX_EXPONENT = 1_000_000;
 
   static @Nullable FloatLiteral parse(ByteString bytes) {

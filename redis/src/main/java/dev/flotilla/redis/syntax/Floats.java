@@ -3,11 +3,14 @@ package dev.flotilla.redis.syntax;
 import com.google.protobuf.ByteString;
 import java.util.OptionalDouble;
 
-/** Redis's doubles, such as scores, which C's {@code strtod} reads. */
+/** Parses doubles, such as sorted set scores, as Redis does with C's {@code strtod}. */
 public final class Floats {
   private Floats() {}
 
-  /** The number, which may be infinite. "nan", spaces, overflow and underflow give nothing. */
+  /**
+   * Parses a number, which may be infinite. Returns an empty result for invalid text, including
+   * "nan" and spaces, and on overflow or underflow.
+   */
   public static OptionalDouble parse(ByteString text) {
     FloatLiteral literal = FloatLiteral.parse(text);
     if (literal == null) {
@@ -20,8 +23,8 @@ public final class Floats {
   }
 
   /**
-   * Reads the end of a range of scores, where Redis is less strict: an empty text is zero, leading
-   * spaces are skipped, and a number that does not fit becomes infinite or zero.
+   * Parses a bound of a score range, where Redis is less strict: empty text is zero, leading spaces
+   * are skipped, and an out-of-range number becomes infinity or zero.
    */
   public static OptionalDouble parseBound(ByteString text) {
     if (text.isEmpty()) {
@@ -31,7 +34,10 @@ public final class Floats {
     return literal == null ? OptionalDouble.empty() : OptionalDouble.of(literal.toDouble());
   }
 
-  /** Reads what SORT compares: like a bound, but the number must fit. */
+  /**
+   * Parses a weight for SORT. The rules are those of {@link #parseBound}, except that overflow and
+   * underflow are errors.
+   */
   public static OptionalDouble parseWeight(ByteString text) {
     return text.isEmpty() ? OptionalDouble.of(0) : parse(withoutLeadingSpaces(text));
   }

@@ -3,11 +3,11 @@ package dev.flotilla.redis.syntax;
 import com.google.protobuf.ByteString;
 
 /**
- * A pattern of KEYS, SCAN and PSUBSCRIBE, with {@code *}, {@code ?}, {@code [a-z]}, {@code [^a]}
- * and a backslash that quotes. Every byte string is a pattern.
+ * A glob pattern as used by KEYS, SCAN and PSUBSCRIBE, with {@code *}, {@code ?}, {@code [a-z]},
+ * {@code [^a]} and backslash escapes. Every byte string is a valid pattern.
  *
- * <p>Only the last star is ever tried again, so a match takes at most the product of the two
- * lengths in steps.
+ * <p>Matching backtracks only to the most recent star, so it takes O(pattern length × text length)
+ * time.
  */
 public final class Glob {
   private final byte[] pattern;
@@ -16,17 +16,16 @@ public final class Glob {
     this.pattern = pattern;
   }
 
-  /** The pattern with this text. */
   public static Glob of(ByteString pattern) {
     return new Glob(pattern.toByteArray());
   }
 
-  /** Whether this is a single star. */
+  /** Returns whether the pattern is a single {@code *}. */
   public boolean matchesAll() {
     return pattern.length == 1 && pattern[0] == '*';
   }
 
-  /** The bytes with which every match begins. */
+  /** Returns the literal bytes with which every match begins. */
   public ByteString literalPrefix() {
     ByteString.Output prefix = ByteString.newOutput();
     for (int at = 0; at < pattern.length; at++) {
@@ -38,7 +37,10 @@ public final class Glob {
     return prefix.toByteString();
   }
 
-  /** The longest run of literal bytes after the first wildcard. Every match contains it. */
+  /**
+   * Returns the longest run of literal bytes after the first wildcard. Every match contains this
+   * run.
+   */
   public ByteString literalInfix() {
     ByteString longest = ByteString.EMPTY;
     ByteString.Output run = ByteString.newOutput();
@@ -58,7 +60,7 @@ public final class Glob {
     return longest;
   }
 
-  /** Whether the whole text matches. */
+  /** Returns whether the whole text matches. */
   public boolean matches(ByteString text) {
     if (matchesAll()) {
       return true;
@@ -93,7 +95,10 @@ public final class Glob {
     return at == pattern.length;
   }
 
-  /** Where the pattern goes on if its element at this place matches the byte, and else negative. */
+  /**
+   * Matches one byte against the pattern element at {@code at}. Returns the position of the next
+   * element, or a negative number on a mismatch.
+   */
   private int step(int at, byte c) {
     if (pattern[at] == '?') {
       return at + 1;
@@ -106,8 +111,8 @@ public final class Glob {
   }
 
   /**
-   * Returns the position after a class, negated if the byte does not match. A class without its
-   * closing bracket ends with the pattern.
+   * Returns the position after a character class, negated if the byte does not match. An unclosed
+   * class extends to the end of the pattern.
    */
   private int stepOverClass(int start, byte c) {
     boolean negated = start < pattern.length && pattern[start] == '^';

@@ -3,13 +3,19 @@ package dev.flotilla.redis.syntax;
 import com.google.protobuf.ByteString;
 import java.util.OptionalLong;
 
-/** Redis's integers: 64 bits in decimal, without a plus sign, spaces or leading zeros. */
+/**
+ * Parses and formats integers as Redis does: signed 64-bit decimals without a plus sign, spaces or
+ * leading zeros.
+ */
 public final class Integers {
   private static final int MAX_LENGTH = 20;
 
   private Integers() {}
 
-  /** The number, or nothing unless {@link #format} would write exactly this text for it. */
+  /**
+   * Parses an integer. Returns an empty result unless the text is exactly what {@link #format}
+   * produces for it.
+   */
   public static OptionalLong parse(ByteString text) {
     int length = text.size();
     if (length == 0 || length > MAX_LENGTH) {
@@ -20,7 +26,7 @@ public final class Integers {
     if (start == length || (text.byteAt(start) == '0' && length > 1)) {
       return OptionalLong.empty();
     }
-    // The sum is negative, because the smallest number has no positive twin.
+    // Accumulate negatively, because Long.MIN_VALUE has no positive counterpart.
     long sum = 0;
     for (int i = start; i < length; i++) {
       int digit = text.byteAt(i) - '0';
@@ -35,7 +41,6 @@ public final class Integers {
     return sum == Long.MIN_VALUE ? OptionalLong.empty() : OptionalLong.of(-sum);
   }
 
-  /** The number in decimal. */
   public static ByteString format(long value) {
     return ByteString.copyFromUtf8(Long.toString(value));
   }

@@ -7,8 +7,9 @@ import java.math.RoundingMode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The 80-bit float of x86, in which Redis computes INCRBYFLOAT and HINCRBYFLOAT. With doubles, 0.1
- * and 0.2 would not add up to 0.3; with decimals, large sums would differ from Redis's.
+ * An emulation of the x86 80-bit extended-precision float, in which Redis computes INCRBYFLOAT and
+ * HINCRBYFLOAT. With doubles, 0.1 and 0.2 would not add up to 0.3; with decimals, large sums would
+ * differ from Redis's.
  */
 public final class LongDouble {
   /** The value of a key or field that does not exist. */
@@ -19,7 +20,7 @@ public final class LongDouble {
   private static final int MAX_BITS = 16_384;
   private static final int DECIMALS = 17;
 
-  /** No sum with it is stored, so its sign does not matter. */
+  /** Infinity. Its sign is not tracked, because an infinite result is never stored. */
   private static final LongDouble INFINITE = new LongDouble(BigInteger.ONE, MAX_BITS);
 
   private final BigInteger mantissa;
@@ -30,7 +31,10 @@ public final class LongDouble {
     this.exponent = exponent;
   }
 
-  /** The number, which may be infinite. "nan", spaces, overflow and underflow give null. */
+  /**
+   * Parses a number, which may be infinite. Returns null for invalid text, including "nan" and
+   * spaces, and on overflow or underflow.
+   */
   public static @Nullable LongDouble parse(ByteString text) {
     FloatLiteral literal = FloatLiteral.parse(text);
     if (literal == null) {
@@ -61,12 +65,13 @@ public final class LongDouble {
   private static LongDouble quotient(BigInteger dividend, BigInteger divisor) {
     int shift = divisor.bitLength() + MANTISSA_BITS + 2;
     BigInteger[] result = dividend.shiftLeft(shift).divideAndRemainder(divisor);
-    // One more bit says whether anything remains, which decides a tie.
+    // Append a sticky bit for a nonzero remainder, so that rounding does not mistake the result for
+    // a tie.
     BigInteger rest = BigInteger.valueOf(result[1].signum());
     return nearest(result[0].shiftLeft(1).add(rest), -shift - 1);
   }
 
-  /** Rounds {@code exact} times two to the {@code power}, and a tie to the even neighbour. */
+  /** Rounds {@code exact * 2^power} to the nearest representable value, with ties to even. */
   private static LongDouble nearest(BigInteger exact, int power) {
     if (exact.signum() == 0) {
       return ZERO;
@@ -85,12 +90,14 @@ public final class LongDouble {
     return new LongDouble(exact.signum() < 0 ? kept.negate() : kept, power + dropped);
   }
 
-  /** Whether this is infinite, or a sum with such a number. */
+  /**
+   * Returns whether this number is infinite. Every sum with an infinite operand counts as infinite.
+   */
   public boolean isInfinite() {
     return exponent == MAX_BITS;
   }
 
-  /** The rounded sum. */
+  /** Returns the sum, rounded to the nearest representable value. */
   public LongDouble plus(LongDouble other) {
     if (isInfinite() || other.isInfinite()) {
       return INFINITE;
@@ -101,7 +108,9 @@ public final class LongDouble {
         power);
   }
 
-  /** A finite number with up to 17 decimals and no exponent, as Redis stores it. */
+  /**
+   * Formats this finite number as Redis stores it: with up to 17 decimal places and no exponent.
+   */
   public ByteString format() {
     BigDecimal value =
         exponent >= 0

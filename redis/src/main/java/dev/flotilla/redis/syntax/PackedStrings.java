@@ -9,7 +9,10 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Several strings in one, each after its length as a varint. Stored data has this format. */
+/**
+ * Encodes a list of byte strings as one, each prefixed with its length as a varint. This format is
+ * persisted.
+ */
 public final class PackedStrings {
   private PackedStrings() {}
 
@@ -31,7 +34,9 @@ public final class PackedStrings {
   }
 
   /**
-   * @throws IllegalArgumentException if {@link #pack} has not made these bytes
+   * Decodes the output of {@link #pack}.
+   *
+   * @throws IllegalArgumentException if the bytes are malformed
    */
   public static List<ByteString> unpack(ByteString packed) {
     List<ByteString> strings = new ArrayList<>();

@@ -1,4 +1,7 @@
-/** How Redis reads numbers and patterns. This package depends on no other. */
+/**
+ * Parsing and formatting of numbers, and glob matching, with the same rules as in Redis. This
+ * package depends on no other package of the project.
+ */
 @NullMarked
 package dev.flotilla.redis.syntax;
 

@@ -3,17 +3,25 @@ package dev.flotilla.redis.tracking;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.resp.Reply;
 
-/** A connection as the receiver of invalidations: its own, or those that others redirect to it. */
+/**
+ * A connection that receives CLIENT TRACKING invalidations, either for its own reads or redirected
+ * from other connections.
+ */
 public interface InvalidationInbox {
   boolean mayRead(KeyInterval keys);
 
   boolean isClosed();
 
   /**
-   * @param names an array of keys, or the null reply for all keys
+   * Sends an invalidation to the client.
+   *
+   * @param names an array of keys, or the null reply to invalidate all keys
    */
   void invalidate(Reply names, boolean redirected);
 
-  /** Reports that the connection which should get the invalidations has closed. */
+  /**
+   * Reports that the target of this connection's REDIRECT, which has the given client ID, has
+   * closed.
+   */
   void redirectBroken(long id);
 }

@@ -5,12 +5,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/** The last change of each key that has just changed, for the reads that are under way. */
+/**
+ * A size-bounded record of the latest change to each recently changed key. CLIENT TRACKING uses it
+ * to detect changes that raced with a read in flight. Arrival times come from a logical clock.
+ */
 final class RecentChanges {
 
   private static final long MAX_BYTES = 4 << 20;
 
-  /** About what an entry takes beyond the name. */
+  /** The estimated memory of an entry, excluding its key. */
   private static final int ENTRY_BYTES = 128;
 
   private record Change(long arrival, long revision) {}
@@ -18,11 +21,13 @@ final class RecentChanges {
   private final SequencedMap<ByteString, Change> byKey = new LinkedHashMap<>();
   private long bytes;
 
-  /** Nothing is known of the changes that have arrived up to then. */
+  /** The arrival time of the last evicted change. Changes up to this time are no longer known. */
   private long lastDropped;
 
   /**
-   * @param arrival rises with each call
+   * Records a change.
+   *
+   * @param arrival the arrival time, which must increase with each call
    */
   void add(ByteString key, long revision, long arrival) {
     if (byKey.putLast(key, new Change(arrival, revision)) == null) {
@@ -35,7 +40,10 @@ final class RecentChanges {
     }
   }
 
-  /** Whether a change that is newer than this revision may have arrived since then. */
+  /**
+   * Returns whether a change to the key that is newer than {@code revision} may have arrived after
+   * the time {@code since}.
+   */
   boolean mayHave(ByteString key, long revision, long since) {
     Change last = byKey.get(key);
     return last == null ? lastDropped > since : last.arrival > since && last.revision > revision;

@@ -19,26 +19,31 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Which connections of one balancer track which keys. It is confined to the engine's loop. */
+/**
+ * The tracking table of CLIENT TRACKING: records which connections of one balancer may have cached
+ * which keys, and sends invalidations when a watch reports changes. Unless documented otherwise,
+ * this class is confined to the engine loop (the one event loop that owns the state shared by all
+ * Redis connections).
+ */
 public final class TrackedKeys implements StandingWatch.User {
 
   /**
-   * What is tracked.
+   * Statistics about the table.
    *
-   * @param items pairs of a key and a connection
+   * @param items the number of pairs of a key and a connection that tracks it
    */
   public record Counts(int clients, int keys, long items, long prefixes) {}
 
-  /** Beyond this, the keys that were entered first are invalidated. */
+  /** The table's memory limit. Above it, the oldest keys are invalidated and evicted. */
   static final long MAX_BYTES = 32 << 20;
 
-  /** About what one connection's entry for a key takes beyond the name. */
+  /** The estimated memory of one connection's entry for a key, excluding the key itself. */
   static final int ENTRY_BYTES = 256;
 
-  /** A change that takes longer to arrive counts as missed. */
+  /** The maximum lag of the watch. A change that takes longer to arrive is treated as lost. */
   private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** In place of a change revision: no read can have seen it. */
+  /** A revision newer than any that a read can have seen, which therefore always invalidates. */
   private static final long UNSEEN = Long.MAX_VALUE;
 
   private final TaskLoop loop;
@@ -50,18 +55,22 @@ public final class TrackedKeys implements StandingWatch.User {
   private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
   private long bytes;
 
-  /** Redis's {@code tracking-table-max-keys}, with its default; 0 = only the bytes are limited. */
+  /**
+   * Redis's {@code tracking-table-max-keys}, with its default. With 0, only the memory is limited.
+   */
   private volatile long maxKeys = 1_000_000;
 
-  /** Counts the changes that have arrived. */
+  /** A logical clock that advances with every change that arrives. */
   private final AtomicLong clock = new AtomicLong();
 
   private final RecentChanges recent = new RecentChanges();
 
-  /** Whether changes may be missing now, and when that was last so. */
+  /** Whether changes may currently be missing, because the watch is down or lagging. */
   private boolean inDoubt = true;
 
+  /** The last {@link #clock} value at which changes may have been missing. */
   private long lastDoubt;
+
   private long watchStarts;
 
   public TrackedKeys(Watches watches, TaskLoop loop) {
@@ -69,7 +78,10 @@ public final class TrackedKeys implements StandingWatch.User {
     this.watch = new StandingWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
   }
 
-  /** Returns a random number, not 0, with which the tracker can mark its own writes. */
+  /**
+   * Registers a tracker, and returns a random nonzero origin ID with which its connection can tag
+   * its writes for NOLOOP.
+   */
   long add(Tracker tracker) {
     trackers.add(tracker);
     if (tracker.listensToPrefixes()) {
@@ -79,7 +91,10 @@ public final class TrackedKeys implements StandingWatch.User {
     return loop.environment().random().nextLong() | 1;
   }
 
-  /** Completes on the loop when the watch has begun, or should have. */
+  /**
+   * Returns a future that completes on the engine loop: with true when the watch is live, or with
+   * false after a timeout.
+   */
   public CompletableFuture<Boolean> awaitWatch() {
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     if (watch.isLive()) {
@@ -90,7 +105,8 @@ public final class TrackedKeys implements StandingWatch.User {
           MAX_DELAY_NANOS,
           () -> {
             if (!begun.isDone()) {
-              // Its client goes on, and may read through other connections.
+              // The client proceeds without a live watch, and may fill its cache through other
+              // connections.
               inDoubt = true;
               lastDoubt = clock.incrementAndGet();
               begun.complete(false);
@@ -101,13 +117,14 @@ public final class TrackedKeys implements StandingWatch.User {
   }
 
   /**
-   * Counts the starts of the watch. Changes are lost only before a start; a late watch loses none.
+   * Returns how many times the watch has started. Changes can be lost only before a start; a watch
+   * that merely lags loses none.
    */
   public long watchStarts() {
     return watchStarts;
   }
 
-  /** Returns whether invalidations arrive in time now. */
+  /** Returns whether invalidations are currently being delivered on time. */
   public boolean isCurrent() {
     return !inDoubt && watch.isLive();
   }
@@ -130,18 +147,24 @@ public final class TrackedKeys implements StandingWatch.User {
     unsent.remove(tracker);
   }
 
-  /** The count of changes so far. Any thread may read it, and does so before a tracked read. */
+  /**
+   * Returns the logical clock, which a connection samples before a tracked read. May be called from
+   * any thread.
+   */
   public long clock() {
     return clock.get();
   }
 
-  /** Whether a read that began then, and has seen this change revision, may be outdated. */
+  /**
+   * Returns whether a read may be outdated, given the key's revision that it saw and the clock
+   * value at which it started.
+   */
   boolean mayHaveChanged(ByteString key, long revision, long since) {
     return inDoubt || !watch.isLive() || lastDoubt > since || recent.mayHave(key, revision, since);
   }
 
   void remember(ByteString key, long revision, Tracker tracker) {
-    // A copy, because the key may be a view of a whole command.
+    // Copy the key, because it may be a slice that retains a whole command's buffer.
     ByteString kept = tracker.keys.containsKey(key) ? null : ByteString.copyFrom(key.toByteArray());
     if (kept != null) {
       tracker.keys.put(kept, revision);
@@ -155,7 +178,7 @@ public final class TrackedKeys implements StandingWatch.User {
     return maxKeys;
   }
 
-  /** Any thread may read and set the limit. */
+  /** Sets the limit on tracked keys. Any thread may read or set this limit. */
   public void setMaxKeys(long count) {
     maxKeys = count;
     loop.execute(this::makeRoom);
@@ -168,7 +191,9 @@ public final class TrackedKeys implements StandingWatch.User {
     }
   }
 
-  /** False if it has not tracked the key. */
+  /**
+   * Stops tracking a key for one connection. Returns false if that connection was not tracking it.
+   */
   boolean forget(ByteString key, Tracker tracker) {
     if (tracker.keys.remove(key) == null) {
       return false;
@@ -203,7 +228,7 @@ public final class TrackedKeys implements StandingWatch.User {
     }
   }
 
-  // ---- the watch ----
+  // ---- watch callbacks ----
 
   @Override
   public boolean needsWatch() {
@@ -217,7 +242,7 @@ public final class TrackedKeys implements StandingWatch.User {
   }
 
   private void caughtUp() {
-    // Nobody has been told of what has happened since the doubt began.
+    // Clients may have missed invalidations while the watch was down or lagging.
     if (inDoubt && lastDoubt > 0) {
       tellAllToForget();
     }
@@ -248,10 +273,10 @@ public final class TrackedKeys implements StandingWatch.User {
     flush();
   }
 
-  /** A read that has found this change revision, or a later one, has seen the event. */
+  /** Returns the lowest revision at which a read reflects the event. */
   private static long revisionOf(Event event) {
     long version = event.getKv().getVersion();
-    // The event of an expiry has the revision of the value that ends.
+    // An expiry event carries the revision of the expired value.
     return version == 0 ? UNSEEN : version + (event.getExpired() ? 1 : 0);
   }
 

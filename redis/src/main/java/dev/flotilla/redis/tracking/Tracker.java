@@ -11,15 +11,19 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The tracking of one connection. It is confined to the engine's loop. */
+/**
+ * The CLIENT TRACKING state of one connection: the keys that its client may have cached, and its
+ * unsent invalidations. A tracker is confined to the engine loop, the event loop that owns the
+ * balancer's {@link TrackedKeys}.
+ */
 public final class Tracker {
 
-  /** Another connection, which gets the invalidations. */
+  /** The target of REDIRECT: another connection that receives the invalidations. */
   public record Redirect(long id, InvalidationInbox inbox) {}
 
   /**
-   * The stored keys that its client may have copies of, unless it listens to prefixes. Each has the
-   * change revision of the oldest copy.
+   * The keys (with their database prefix) that the client may have cached, each with the revision
+   * of its oldest cached copy. Unused in broadcast mode.
    */
   final Map<ByteString, Long> keys = new LinkedHashMap<>();
 
@@ -30,12 +34,17 @@ public final class Tracker {
   private TrackingMode mode;
   private @Nullable Redirect redirect;
 
-  /** The names that are not sent yet, by their prefix. */
+  /**
+   * The invalidated key names that have not been sent yet, grouped by broadcast prefix, or by name
+   * in the other modes.
+   */
   private Map<ByteString, Set<ByteString>> unsent = new LinkedHashMap<>();
 
   private boolean mustForgetAll;
 
-  /** Any thread may create a tracker. It has no effect before {@link #start}. */
+  /**
+   * Creates a tracker, which has no effect before {@link #start}. May be called from any thread.
+   */
   public Tracker(TrackedKeys all, InvalidationInbox own, TrackingMode mode) {
     this.all = all;
     this.own = own;
@@ -47,14 +56,17 @@ public final class Tracker {
     return mode;
   }
 
-  /** Starts tracking, or changes the mode, though not to or from broadcasting. */
+  /** Starts tracking, or changes the mode. The mode must not change to or from broadcast. */
   public void start(TrackingMode next, @Nullable Redirect to) {
     mode = next;
     redirect = to;
     origin = origin == 0 ? all.add(this) : origin;
   }
 
-  /** What its writes must carry; 0 = nothing. */
+  /**
+   * Returns the origin ID with which this connection must tag its writes for NOLOOP, or 0 if NOLOOP
+   * is off.
+   */
   public long mark() {
     return mode.noLoop() ? origin : 0;
   }
@@ -64,12 +76,12 @@ public final class Tracker {
   }
 
   /**
-   * Registers the keys of a reply that is on its way to the client.
+   * Registers the keys of a reply that is being sent to the client.
    *
-   * @param since {@link TrackedKeys#clock} when the command started
-   * @param read the keys that the client may now cache, with the change revisions that it has seen
-   * @param changed the keys that the command has written, with their new change revisions. They are
-   *     invalidated at once, so that the client reads its own writes
+   * @param since the value of {@link TrackedKeys#clock} when the command started
+   * @param read the keys that the client may cache, with the revisions that it has seen
+   * @param changed the keys that the command has written, with their new revisions. These keys are
+   *     invalidated immediately, so that the client reads its own writes
    */
   public void replied(long since, Map<ByteString, Long> read, Map<ByteString, Long> changed) {
     for (ByteString key : changed.keySet()) {
@@ -86,8 +98,8 @@ public final class Tracker {
         all.forget(key, this);
         invalidate(key);
       }
-      // The key stays tracked, because Lettuce may handle an invalidation before it stores the
-      // copy.
+      // Track the key even if it was just invalidated, because Lettuce may process an invalidation
+      // before it caches the value.
       if (!listensToPrefixes()) {
         all.remember(key, revision, this);
       }
@@ -95,7 +107,10 @@ public final class Tracker {
     all.flush();
   }
 
-  /** Tells its client to drop all copies. Their names come first, as Lettuce heeds only those. */
+  /**
+   * Makes the client flush its whole cache. The tracked keys are first invalidated by name, because
+   * Lettuce ignores the flush message.
+   */
   public void forgetAll() {
     keys.keySet().forEach(this::invalidate);
     mustForgetAll = true;
@@ -115,7 +130,8 @@ public final class Tracker {
         && (redirect == null || redirect.inbox.isClosed() || redirect.inbox.mayRead(only))) {
       unsent.computeIfAbsent(prefix, _ -> new LinkedHashSet<>()).add(name);
     } else if (mayRead || !listensToPrefixes()) {
-      mustForgetAll = true; // it may have a copy, but the name must not be told
+      // The client may have cached the key, but the receiver is not permitted to see its name.
+      mustForgetAll = true;
     }
     all.sendSoon(this);
   }

@@ -5,14 +5,15 @@ import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a connection tracks keys.
+ * The CLIENT TRACKING options of a connection.
  *
- * @param prefixes for {@link Choice#BROADCAST}; none begins with another, but for the empty one
- * @param noLoop whether it is not told of its own changes
+ * @param prefixes the key prefixes for {@link Choice#BROADCAST}; apart from the empty prefix, none
+ *     is a prefix of another
+ * @param noLoop whether the connection's own changes cause no invalidations for it
  */
 public record TrackingMode(Choice choice, NavigableSet<ByteString> prefixes, boolean noLoop) {
 
-  /** Which keys it hears of. */
+  /** Selects the keys for which the connection receives invalidations. */
   public enum Choice {
     ALL_READS,
     OPT_IN,
@@ -20,7 +21,7 @@ public record TrackingMode(Choice choice, NavigableSet<ByteString> prefixes, boo
     BROADCAST
   }
 
-  /** The prefix that this key has, or null. */
+  /** Returns the registered prefix that matches the key, or null if there is none. */
   public @Nullable ByteString prefixOf(ByteString key) {
     ByteString below = prefixes.contains(ByteString.EMPTY) ? ByteString.EMPTY : prefixes.floor(key);
     return below != null && key.startsWith(below) ? below : null;

@@ -1,13 +1,15 @@
 /**
- * Tells clients that keep copies of keys when those change.
+ * Cache invalidation for Redis's client-side caching (CLIENT TRACKING). Unlike in Redis, changes
+ * are detected asynchronously, by a watch.
  *
- * <p>While any connection tracks keys, its balancer watches the names of all changes, whoever makes
- * them. A key is entered just before the reply that has read it leaves. If a newer change has
- * arrived since that read began, an invalidation follows the reply at once. The watch lags, so it
- * also brings changes that a read has seen. Their revisions tell them apart.
+ * <p>While any connection tracks keys, its balancer watches the names of all changed keys,
+ * regardless of who changes them. A key is registered just before the reply that read it is sent.
+ * If a newer change has arrived since that read started, an invalidation immediately follows the
+ * reply. The watch lags, so it also delivers changes that a read has already seen. Those are
+ * recognized by their revisions.
  *
- * <p>When the watch has lost changes or falls behind, each client must forget all, and until the
- * watch is well again an invalidation follows every read.
+ * <p>When the watch loses changes or falls behind, every client must flush its cache, and until the
+ * watch has recovered, an invalidation follows every read.
  */
 @NullMarked
 package dev.flotilla.redis.tracking;

@@ -2,7 +2,10 @@ package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
 
-/** What a collection remembers beyond its elements. An export carries it along with them. */
+/**
+ * The metadata that a collection stores in addition to its elements, such as a stream's last ID.
+ * Exports include this metadata.
+ */
 public interface CollectionHeader {
   ByteString encode();
 }

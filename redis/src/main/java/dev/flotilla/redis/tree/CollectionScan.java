@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What HSCAN, SSCAN and ZSCAN share: {@code key cursor [MATCH pattern] [COUNT count]}. */
+/**
+ * The shared implementation of HSCAN, SSCAN and ZSCAN, whose arguments are {@code key cursor [MATCH
+ * pattern] [COUNT count]}.
+ */
 public final class CollectionScan {
   private static final long DEFAULT_COUNT = 10;
 
@@ -26,13 +29,16 @@ public final class CollectionScan {
   private final List<ByteString> arguments;
   private final long cursor;
 
-  /** Reads the cursor, whose error comes before that of a wrong type. */
+  /**
+   * Parses the cursor immediately, because an invalid cursor must be reported before a wrong key
+   * type.
+   */
   public CollectionScan(List<ByteString> arguments) {
     this.arguments = arguments;
     this.cursor = cursor(arguments.get(2));
   }
 
-  /** Reads a cursor as C's {@code strtoul} does, so it may be empty or have a sign. */
+  /** Parses a cursor as C's {@code strtoul} does, so it may be empty or have a sign. */
   public static long cursor(ByteString argument) {
     String text = argument.toString(StandardCharsets.ISO_8859_1);
     try {
@@ -45,8 +51,11 @@ public final class CollectionScan {
   }
 
   /**
-   * @param name what the pattern is matched against
-   * @param value what follows each name in the reply, if anything
+   * Runs one step of the scan, and returns its reply.
+   *
+   * @param name extracts the name that MATCH is applied to
+   * @param value extracts the value that follows each name in the reply, or is null if elements
+   *     have none
    */
   public <T> Reply reply(
       StoredCollection<T> collection,

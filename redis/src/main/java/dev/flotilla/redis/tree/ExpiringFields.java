@@ -8,13 +8,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a hash that have a deadline. One tree finds them by name, and one orders their
- * names by deadline. The expired fields come first in that order, so ranks skip them without
- * reading them.
+ * The fields of a hash that have a deadline (expiration time), stored in two counted B+trees: one
+ * by name, and one by deadline. A field has expired if its deadline is at or below the hash's
+ * <i>watermark</i>, and is physically removed later. Expired fields sort first by deadline, so they
+ * can be skipped by rank without being read.
  */
 final class ExpiringFields {
   /**
-   * A removal that lacks a page reads those of so many more fields, for the batch's next commands.
+   * The number of expired fields whose pages are prefetched when a removal needs an unloaded page.
+   * The next commands of the same batch are likely to need them.
    */
   private static final int REMOVAL_READ_AHEAD = 64;
 
@@ -23,7 +25,10 @@ final class ExpiringFields {
   private final PageStore store;
   private final Tree byName;
   private final Tree byDeadline;
+
+  /** The offset that restores from backups have added to all stored deadlines. */
   private final long shift;
+
   private long watermark;
   private long expired;
 
@@ -38,12 +43,12 @@ final class ExpiringFields {
     expired = header.expiredFields();
   }
 
-  /** The number of fields that have not expired. */
+  /** Returns the number of fields that have not expired. */
   long size() {
     return Math.max(0, byName.size() - expired);
   }
 
-  /** The number of expired fields that are still stored. */
+  /** Returns the number of expired fields that are still stored. */
   long expired() {
     return expired;
   }
@@ -101,7 +106,10 @@ final class ExpiringFields {
     return isLive(field);
   }
 
-  /** Raises the watermark, which takes logarithmic time for any number of fields. */
+  /**
+   * Expires all fields that are due by raising the watermark, which takes logarithmic time for any
+   * number of fields.
+   */
   void expireUpTo(long nowMillis) {
     watermark = nowMillis;
     expired = byDeadline.find(key(nowMillis + 1, ByteString.EMPTY)).rank();
@@ -109,7 +117,8 @@ final class ExpiringFields {
   }
 
   /**
-   * Removes up to so many expired fields, and fewer if their leaves are larger than a page each.
+   * Removes up to {@code count} expired fields, or fewer if their leaves exceed the normal page
+   * size.
    */
   void removeExpired(int count) {
     long bytesLeft = (long) count * store.sizes.pageBytes();
@@ -133,7 +142,7 @@ final class ExpiringFields {
     }
   }
 
-  /** All live fields, in no particular order. */
+  /** Returns all live fields, in no particular order. */
   List<HashField> all() {
     return expired > size()
         ? range(0, size())
@@ -142,12 +151,13 @@ final class ExpiringFields {
             .toList();
   }
 
-  /** Ranks count the live fields in the order of their deadlines. */
+  /** Returns a range of the live fields, ranked by deadline. */
   List<HashField> range(long from, long to) {
     return lookUp(
         deadlines().range(expired + from, expired + to, PagePrefetch.RANGE), Long.MAX_VALUE);
   }
 
+  /** Returns a prefix of {@link #range} that is limited in bytes. */
   List<HashField> piece(long from, long to) {
     return lookUp(deadlines().piece(expired + from, expired + to), TreeReader.SLICE_BYTES);
   }
@@ -161,7 +171,10 @@ final class ExpiringFields {
     return new Slice<>(slice.cursor(), slice.items().stream().filter(this::isLive).toList());
   }
 
-  /** Finds the fields of these deadlines, and stops once their leaves exceed a size. */
+  /**
+   * Looks up the fields for these deadlines, and stops once the leaves visited exceed {@code
+   * maxLeafBytes}.
+   */
   private List<HashField> lookUp(List<Deadline> deadlines, long maxLeafBytes) {
     List<HashField> found = new ArrayList<>(deadlines.size());
     long leafBytes = 0;
@@ -178,7 +191,10 @@ final class ExpiringFields {
     return found;
   }
 
-  /** Returns the root's header for the present fields; null if none is stored. */
+  /**
+   * Returns the expiry header to store in the hash's root, or null if no field with a deadline is
+   * stored.
+   */
   @Nullable FieldExpiry header(boolean hasPersistentFields) {
     watermark = expired == 0 ? 0 : watermark;
     if (byDeadline.size() == 0) {

@@ -11,13 +11,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The consumers of one group. Pending entries name them by number, because names may be long. */
+/**
+ * The consumers of one consumer group of a stream, stored in the stream's B+trees. Pending entries
+ * refer to a consumer by number, because names may be long.
+ */
 public final class GroupConsumers {
   public static final long NEVER = -1;
 
   /**
-   * @param seenAtMillis when it last tried to read or claim
-   * @param activeAtMillis when an entry last became its own, or {@link #NEVER}
+   * A consumer.
+   *
+   * @param seenAtMillis the time of its last attempt to read or claim entries
+   * @param activeAtMillis the time when it last became the owner of an entry, or {@link #NEVER}
    */
   public record Consumer(ByteString name, long number, long seenAtMillis, long activeAtMillis) {
     public Consumer withTimes(long seen, long active) {
@@ -42,13 +47,15 @@ public final class GroupConsumers {
     return trees.consumers.get(key(name.toByteArray(), group));
   }
 
-  /** By name. */
+  /** Returns all consumers, ordered by name. */
   public List<Consumer> all() {
     return after(null, Long.MAX_VALUE);
   }
 
   /**
-   * @param name null to begin with the first
+   * Returns up to {@code count} consumers, ordered by name.
+   *
+   * @param name the exclusive lower bound, or null to start with the first consumer
    */
   public List<Consumer> after(@Nullable ByteString name, long count) {
     long from =
@@ -58,7 +65,10 @@ public final class GroupConsumers {
     return trees.consumers.range(from, trees.consumers.startOf(group + 1), count);
   }
 
-  /** Empty if it is not read yet. */
+  /**
+   * Returns a consumer's name, or an empty string if its page is not loaded yet, in which case the
+   * command is rerun.
+   */
   public ByteString nameOf(long number) {
     return knownNames.computeIfAbsent(
         number,
@@ -72,7 +82,9 @@ public final class GroupConsumers {
   }
 
   /**
-   * @param name that no consumer has
+   * Creates a consumer.
+   *
+   * @param name a name that no consumer of the group has
    * @throws LimitExceeded if the name is too long
    */
   public Consumer create(ByteString name, long nowMillis) {
@@ -89,7 +101,7 @@ public final class GroupConsumers {
         key(consumer.name.toByteArray(), group), key(times.array(), consumer.number));
   }
 
-  /** Returns the number of its pending entries, which go with it. */
+  /** Removes a consumer with its pending entries, and returns the number of those entries. */
   public long remove(Consumer consumer) {
     trees.consumers.remove(key(consumer.name.toByteArray(), group));
     trees.names.remove(key(group, consumer.number));

@@ -3,12 +3,12 @@ package dev.flotilla.redis.tree;
 import com.google.protobuf.ByteString;
 
 /**
- * A field of a hash.
+ * A field of a Redis hash.
  *
- * @param expiresAtMillis 0 = never
+ * @param expiresAtMillis the expiration time, or 0 if the field does not expire
  */
 public record HashField(ByteString name, ByteString value, long expiresAtMillis) {
-  /** Redis's latest deadline for a field, in the year 4199. */
+  /** The latest expiration time that Redis allows for a field, in the year 4199. */
   public static final long MAX_EXPIRES_AT_MILLIS = (1L << 46) - 1;
 
   public HashField(ByteString name, ByteString value) {

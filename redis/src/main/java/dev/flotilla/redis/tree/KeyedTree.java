@@ -4,9 +4,12 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One of the trees of a stream's groups, as a sorted map with ranks. */
+/**
+ * A view of a counted B+tree as a sorted map with access by rank, used for the state of a stream's
+ * consumer groups. Most keys begin with the numbers that identify a group and a consumer.
+ */
 final class KeyedTree<T> {
-  /** Of the number of a group or a consumer, with which most keys begin. */
+  /** The encoded size of a group or consumer number. */
   static final int NUMBER_BYTES = 5;
 
   private final Tree tree;
@@ -17,7 +20,7 @@ final class KeyedTree<T> {
     this.entries = entries;
   }
 
-  /** These numbers, followed by other bytes. */
+  /** Returns a key that consists of the numbers followed by {@code rest}. */
   static byte[] key(byte[] rest, long... numbers) {
     int start = numbers.length * NUMBER_BYTES;
     byte[] key = new byte[start + rest.length];
@@ -40,7 +43,7 @@ final class KeyedTree<T> {
     return tree.find(key).read(entries);
   }
 
-  /** Returns what the key had before. */
+  /** Stores a value, and returns the previous element, or null if there was none. */
   @Nullable T put(byte[] key, byte[] value) {
     TreePath path = tree.find(key);
     T old = path.read(entries);
@@ -48,7 +51,7 @@ final class KeyedTree<T> {
     return old;
   }
 
-  /** Returns what the key had. */
+  /** Removes a key, and returns its element, or null if there was none. */
   @Nullable T remove(byte[] key) {
     TreePath path = tree.find(key);
     T old = path.read(entries);
@@ -61,21 +64,24 @@ final class KeyedTree<T> {
     return path.rank() + (orEqual && path.found ? 1 : 0);
   }
 
-  /** The rank of the first key that begins with these numbers, or with higher ones. */
+  /** Returns the rank of the first key that begins with these numbers or with greater ones. */
   long startOf(long... numbers) {
     return countBelow(key(numbers), false);
   }
 
-  /** At most {@code count} of the elements between two ranks. */
+  /** Returns at most {@code count} of the elements between two ranks. */
   List<T> range(long from, long to, long count) {
-    // After a missing page the ranks are estimates.
+    // If a page was not loaded, the ranks are only estimates, and the command will be rerun.
     return tree.store.incomplete()
         ? List.of()
         : new TreeReader<>(tree, entries)
             .range(from, from + Math.min(count, to - from), PagePrefetch.RANGE);
   }
 
-  /** Removes up to so many of the keys that begin with this number, and returns how many. */
+  /**
+   * Removes up to {@code count} of the keys that begin with this number, and returns how many were
+   * removed.
+   */
   long removeFirst(long number, long count) {
     long from = startOf(number);
     long removed = Math.min(count, startOf(number + 1) - from);

@@ -7,17 +7,19 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Opens hashes for commands, and expires their due fields first.
+ * Opens hashes for commands, with lazy expiration of the fields that are due. Expiration only
+ * raises the hash's <i>watermark</i>, the time up to which fields count as expired. The expired
+ * fields are physically removed later.
  *
- * <p>Expiry is a write that commits with the command. No reply therefore shows a field as expired
- * before that is durable, and neither a slower clock nor a racing HPERSIST can bring the field
- * back.
+ * <p>Expiration is a write that commits with the command. No reply therefore shows a field as
+ * expired before that is durable, and neither a slower clock nor a racing HPERSIST can bring the
+ * field back.
  */
 public final class LiveHashes {
-  /** Beyond so many expired fields, writers may have to help with their removal. */
+  /** The number of stored expired fields above which writers may have to help remove them. */
   private static final int TOLERATED_BACKLOG = 1_024;
 
-  /** Writing a live field anew costs this many times less than removing an expired one. */
+  /** The cost of removing an expired field, relative to the cost of rewriting a live one. */
   private static final int REBUILD_ADVANTAGE = 16;
 
   private LiveHashes() {}
@@ -28,8 +30,8 @@ public final class LiveHashes {
   }
 
   /**
-   * Opens a hash to read only these fields. Unless one of them is due, the read needs no commit,
-   * which matters where some field expires every millisecond.
+   * Opens a hash to read only the given fields. Unless one of them is due, the read needs no
+   * commit, which matters for a hash in which some field expires every millisecond.
    */
   public static TreeHash openToRead(
       CommandContext context, ByteString key, List<ByteString> names) {
@@ -46,7 +48,10 @@ public final class LiveHashes {
     return hash;
   }
 
-  /** The time for new deadlines. After a move, the watermark may be ahead of the group's clock. */
+  /**
+   * Returns the current time for computing new expiration times. After a slot migration, the
+   * watermark may be ahead of the clock of the key's Raft group.
+   */
   public static long now(CommandContext context, ByteString key, TreeHash hash) {
     ExpiringFields fields = hash.expiring();
     return Math.max(context.clockOf(key), fields == null ? 0 : fields.watermark());
@@ -64,13 +69,15 @@ public final class LiveHashes {
       fields.removeExpired(Integer.MAX_VALUE);
     }
     context.expireFields(key, hash::save);
-    // A hash that is written anew must not inherit the expiry of the one that has just ended.
+    // If the last field has expired, reopen the key, so that a recreated hash does not inherit the
+    // old key's TTL.
     return hash.isEmpty() && !hash.incomplete() ? TreeHash.open(context, key) : hash;
   }
 
   /**
-   * Applies backpressure to a command that has set so many deadlines. While most stored fields have
-   * expired, it removes as many of those, so that writers cannot outrun {@link #reclaim}.
+   * Applies backpressure to a command that has set {@code newDeadlines} expiration times. While
+   * most stored fields are expired, the command removes the same number of them, so that writers
+   * cannot outpace {@link #reclaim}.
    */
   public static void limitBacklog(TreeHash hash, int newDeadlines) {
     ExpiringFields fields = hash.expiring();
@@ -79,7 +86,10 @@ public final class LiveHashes {
     }
   }
 
-  /** Does the work of removing about so many expired fields, and tells whether more are left. */
+  /**
+   * Removes expired fields, at about the cost of {@code count} individual removals, and returns
+   * whether any remain.
+   */
   public static boolean reclaim(CommandContext context, ByteString key, int count) {
     TreeHash hash = open(context, key);
     ExpiringFields fields = hash.expiring();

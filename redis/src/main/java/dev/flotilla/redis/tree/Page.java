@@ -7,8 +7,10 @@ import dev.flotilla.redis.view.TreeForm;
 import java.util.Arrays;
 
 /**
- * A command's own copy of a page. The entries stay encoded, because a command usually touches one
- * of a hundred.
+ * A command's private, mutable copy of a B+tree page. The entries stay encoded, because a command
+ * usually touches only one in a hundred. Every page except the root is stored as a <i>part</i> (a
+ * numbered sub-record of the collection's key), and has a <i>stamp</i> (a random version tag that
+ * its parent also stores).
  */
 final class Page {
   static final int STAMP_OFFSET = 1;
@@ -17,7 +19,7 @@ final class Page {
   private static final int MAX_HEIGHT = 64;
   private static final int SPARE_BYTES = 128;
 
-  // The fields of a child, counted from the end of its entry.
+  // The offsets of the fields of a child pointer, counted backwards from the end of its entry.
   private static final int NUMBER = 25;
   private static final int ELEMENTS = 19;
   private static final int BYTES = 14;
@@ -25,19 +27,19 @@ final class Page {
 
   final int height;
 
-  /** 0 for a root. */
+  /** The part number, or 0 for a root. */
   long number;
 
   long stamp;
 
-  /** The part as the view has it; empty if it is new. */
+  /** The encoded page as last read or saved, or empty if the page is new. */
   ByteString stored = ByteString.EMPTY;
 
   boolean changed;
 
   private byte[] data;
 
-  /** The offset of each entry, and then the end of the last. */
+  /** The offset of each entry, followed by the end offset of the last one. */
   private int[] starts;
 
   private int count;
@@ -90,7 +92,10 @@ final class Page {
   }
 
   /**
-   * @param buffer holds a leaf that fits into it, which is then valid until the buffer's next use
+   * Decodes a stored page.
+   *
+   * @param buffer a reusable buffer; a leaf that fits is decoded into it, and is valid only until
+   *     the buffer's next use
    */
   static Page ofPart(TreeForm form, long number, long stamp, ByteString part, byte[] buffer) {
     if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
@@ -117,7 +122,10 @@ final class Page {
     return UnsafeByteOperations.unsafeWrap(part);
   }
 
-  /** The encoded entries are the first {@link #length} bytes. They are valid until a change. */
+  /**
+   * Returns the backing array, whose first {@link #length} bytes are the encoded entries. The array
+   * is valid until the page is modified.
+   */
   byte[] data() {
     return data;
   }
@@ -138,7 +146,7 @@ final class Page {
     return starts[index + 1] - starts[index];
   }
 
-  /** The elements in and below this page. */
+  /** Returns the number of elements in this subtree. */
   long elements() {
     return isLeaf() ? count : elementsBelow;
   }
@@ -151,7 +159,7 @@ final class Page {
     return sum;
   }
 
-  /** The bytes of the leaves in and below this page. */
+  /** Returns the total size of the leaves in this subtree. */
   long leafBytes() {
     return isLeaf() ? length() : bytesBelow;
   }
@@ -195,11 +203,14 @@ final class Page {
         && Arrays.equals(data, keyStart(index), keyEnd(index), key, 0, length);
   }
 
-  /** The entry with this key, or -1. It needs no order. */
+  /**
+   * Returns the index of the entry with this key, or -1. The search is linear, so the entries need
+   * not be sorted.
+   */
   int indexOf(byte[] key) {
     for (int i = 0; i < count; i++) {
       int end = keyEnd(i);
-      // Keys tend to share their beginning, so the last byte rules out most of them.
+      // Keys tend to share prefixes, so the last byte rules out most of them.
       if ((key.length == 0 || data[end - 1] == key[key.length - 1])
           && Arrays.equals(data, keyStart(i), end, key, 0, key.length)) {
         return i;
@@ -219,7 +230,7 @@ final class Page {
 
   boolean hasValue(int index, byte[] value) {
     int end = starts[index + 1];
-    // The last byte rules out most values, before their start is looked for.
+    // Comparing the last byte rules out most values without locating their start.
     return (value.length == 0 || data[end - 1] == value[value.length - 1])
         && Arrays.equals(data, end - valueLength(index), end, value, 0, value.length);
   }
@@ -285,7 +296,7 @@ final class Page {
     count -= to - from;
   }
 
-  /** Takes over the entries of a page that is not used again. */
+  /** Takes over the entries of {@code source}, which must not be used again. */
   void takeEntries(Page source) {
     data = source.data;
     starts = source.starts;
@@ -305,7 +316,7 @@ final class Page {
     return PageBytes.longAt(data, starts[index + 1] - from) >>> 8 * (Long.BYTES - (from - to));
   }
 
-  /** Makes room for an entry, and returns its offset. */
+  /** Opens a gap for a new entry, and returns its offset. */
   private int open(int index, int bytes) {
     int length = length();
     if (length + bytes > data.length) {

@@ -4,7 +4,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** The numbers of the page format. */
+/**
+ * The encoding primitives of B+tree pages: fixed-width big-endian integers, varints, and
+ * length-prefixed fields.
+ */
 final class PageBytes {
   static final byte FORMAT = 1;
   static final byte[] NONE = new byte[0];
@@ -42,7 +45,7 @@ final class PageBytes {
     return (38 - Integer.numberOfLeadingZeros(value | 1)) / 7;
   }
 
-  /** Returns the offset after the number. */
+  /** Writes a varint, and returns the offset after it. */
   static int putVarint(byte[] bytes, int offset, int value) {
     int at = offset;
     int rest = value;
@@ -53,7 +56,7 @@ final class PageBytes {
     return at + 1;
   }
 
-  /** Where the content begins of the field whose length is at this offset. */
+  /** Returns the offset of the content of the length-prefixed field at {@code offset}. */
   static int contentOf(byte[] bytes, int offset) {
     int at = offset;
     while (bytes[at] < 0) {
@@ -62,7 +65,10 @@ final class PageBytes {
     return at + 1;
   }
 
-  /** Where the field ends whose length is at this offset, or -1 if that is beyond the limit. */
+  /**
+   * Returns the end offset of the length-prefixed field at {@code offset}, or -1 if the field
+   * extends beyond {@code limit}.
+   */
   static int endOf(byte[] bytes, int offset, int limit) {
     if (offset >= 0 && offset < limit && bytes[offset] >= 0) {
       int end = offset + 1 + bytes[offset];

@@ -6,20 +6,25 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages that a balancer has last read or committed. A stamp names one content for ever, so
- * nothing is invalidated. It keeps one version of each part, and drops the least recently used.
- * Inner pages keep up to half of the room, or the leaves of a large tree would push them out.
+ * An LRU cache of the B+tree pages that a balancer has read or committed. Each page is stored as a
+ * <i>part</i> (a numbered sub-record of its key), and the cache keeps one version of each. Lookups
+ * specify a <i>stamp</i>, a random version tag that changes with each write, so no invalidation is
+ * needed. Up to half of the capacity is reserved for inner pages, so that the leaves of a large
+ * tree do not evict them.
  */
 public final class PageCache {
-  /** What the objects of one entry take. */
+  /** The estimated object overhead of one entry. */
   private static final int ENTRY_OVERHEAD_BYTES = 160;
 
-  /** One large element must not push out more than this share of the pages. */
+  /**
+   * A page larger than the capacity divided by this number is not cached, because it would evict
+   * too many others.
+   */
   private static final int MAX_SHARE = 8;
 
   private record Name(ByteString key, long number) {}
 
-  /** Parts in the order of their last use. */
+  /** A set of pages in LRU order. */
   private static final class Shelf {
     final LinkedHashMap<Name, ByteString> parts = new LinkedHashMap<>(16, 0.75f, true);
     long bytes;
@@ -46,13 +51,15 @@ public final class PageCache {
   }
 
   /**
-   * @param limit in bytes; call {@link #trim} when it falls
+   * Creates a cache with a variable capacity.
+   *
+   * @param limit supplies the capacity in bytes; call {@link #trim} when it decreases
    */
   public PageCache(LongSupplier limit) {
     this.limit = limit;
   }
 
-  /** Whether the bytes are a page with this stamp. */
+  /** Returns whether the bytes are a page with this stamp. */
   public static boolean hasStamp(ByteString part, long stamp) {
     if (part.size() < Page.STAMP_OFFSET + Long.BYTES) {
       return false;
@@ -74,7 +81,10 @@ public final class PageCache {
   }
 
   /**
-   * @param part counts with its own size, so it must not be a slice of a larger buffer
+   * Caches a page, replacing any other version of it.
+   *
+   * @param part the encoded page; must not be a slice of a larger buffer, because only its own size
+   *     is counted
    */
   public synchronized void put(ByteString key, long number, ByteString part) {
     remove(key, number);
@@ -94,7 +104,7 @@ public final class PageCache {
     }
   }
 
-  /** Frees the room of a part that is deleted. */
+  /** Removes a page, for example because it has been deleted. */
   public synchronized void remove(ByteString key, long number) {
     Name name = new Name(key, number);
     innerPages.remove(name);

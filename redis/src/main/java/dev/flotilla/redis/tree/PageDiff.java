@@ -6,12 +6,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Finds the splices that turn one version of a part into another, entry by entry. */
+/**
+ * Computes a delta between two versions of an encoded B+tree page, as a list of splices (byte-range
+ * replacements), so that a commit sends only the changes.
+ */
 public final class PageDiff {
-  /** Fewer common bytes than this do not pay for a second splice. */
+  /** The number of unchanged bytes below which a second splice costs more than it saves. */
   private static final int WORTH_A_SPLICE = 24;
 
-  /** A part, which can be cut into its entries. Bytes that are no entries form a last piece. */
+  /**
+   * An encoded page with the boundaries of its entries. Trailing bytes that cannot be parsed count
+   * as one final entry.
+   */
   private static final class Pieces {
     final byte[] bytes;
     final int headerEnd;
@@ -47,7 +53,10 @@ public final class PageDiff {
     this.after = new Pieces(after);
   }
 
-  /** They ascend and refer to {@code before}. There are none if both versions are equal. */
+  /**
+   * Returns the splices that turn {@code before} into {@code after}, in ascending order of their
+   * offsets in {@code before}. The list is empty if both are equal.
+   */
   public static List<Splice> splices(ByteString before, ByteString after) {
     PageDiff diff = new PageDiff(before, after);
     diff.compare();
@@ -56,7 +65,7 @@ public final class PageDiff {
 
   private void compare() {
     replaceBytes(0, before.headerEnd, 0, after.headerEnd, Integer.MAX_VALUE);
-    // Most pages have changed in one place, which is found without looking at entries.
+    // Most pages change in only one place, which can be found without parsing the entries.
     if (!replaceBytes(
         before.headerEnd,
         before.bytes.length,
@@ -114,10 +123,10 @@ public final class PageDiff {
   }
 
   /**
-   * Adds one splice for all that lies between the first and the last difference.
+   * Adds one splice that covers everything from the first to the last differing byte.
    *
-   * @return false, without a splice, if it would remove and also insert more than {@code most}
-   *     bytes
+   * @return false, without adding a splice, if it would both remove and insert more than {@code
+   *     most} bytes
    */
   private boolean replaceBytes(int oldFrom, int oldTo, int newFrom, int newTo, int most) {
     int head = Arrays.mismatch(before.bytes, oldFrom, oldTo, after.bytes, newFrom, newTo);

@@ -1,6 +1,6 @@
 package dev.flotilla.redis.tree;
 
-/** Turns an entry of a leaf into an element. */
+/** Decodes an entry of a B+tree leaf into an element of the collection. */
 @FunctionalInterface
 interface PageEntryReader<T> {
   T read(Page leaf, int index);

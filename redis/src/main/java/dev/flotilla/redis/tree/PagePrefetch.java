@@ -1,10 +1,16 @@
 package dev.flotilla.redis.tree;
 
-/** How many neighbours are read along with a missing page, because they are likely to be next. */
+/**
+ * The read-ahead policies for B+tree leaves: how many siblings on each side are fetched along with
+ * an unloaded leaf, because they are likely to be needed next.
+ */
 enum PagePrefetch {
   NONE(0),
   RANGE(4),
-  /** The pops of one batch find a missing page one after the other, so each would cost a round. */
+  /**
+   * The policy for pops. A batch of pops discovers unloaded pages one at a time, so without
+   * read-ahead each page would cost a round trip.
+   */
   POP(64);
 
   private final int pages;
@@ -14,7 +20,8 @@ enum PagePrefetch {
   }
 
   void around(PageStore store, Page parent, int index) {
-    // Inner pages are far apart, and the next leaves are not known before this one is read.
+    // Only leaves are prefetched. An inner page covers a wide range, and its leaves are unknown
+    // until it has been read.
     if (parent.height == 1) {
       along(store, parent, index, 1);
       along(store, parent, index, -1);

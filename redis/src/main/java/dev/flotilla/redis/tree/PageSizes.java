@@ -1,11 +1,15 @@
 package dev.flotilla.redis.tree;
 
 /**
- * When pages are split. Only tests use other sizes than the standard ones, to get deep trees.
+ * The size thresholds of a collection's B+trees. Only tests use nonstandard sizes, to get deep
+ * trees.
  *
- * @param hashRootBytes what a hash keeps in its root alone. It is larger than a page, so that a
- *     session or a job needs one read and keeps the order of its fields.
- * @param separatorBytes part of the format: a tree is read with the length that it was written with
+ * @param pageBytes the size above which a page is split
+ * @param hashRootBytes the size up to which a hash is stored entirely in its root. This exceeds a
+ *     page, so that a typical web session or queued task needs only one read, and keeps the order
+ *     of its fields.
+ * @param separatorBytes the maximum length of a separator key. This is part of the format: a tree
+ *     must be read with the value that it was written with
  */
 record PageSizes(int pageBytes, int hashRootBytes, int separatorBytes) {
   static final PageSizes STANDARD = new PageSizes(2048, 8192, 128);

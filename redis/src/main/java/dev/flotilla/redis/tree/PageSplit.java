@@ -7,24 +7,30 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Divides the entries of a page that has grown too large. */
+/** Splits an oversized B+tree page into several pages. */
 final class PageSplit {
-  /** With fewer, halves of one child each could make a tree grow without end. */
+  /**
+   * The minimum number of children for splitting an inner page. With fewer, halves with a single
+   * child could make the tree's height grow without bound.
+   */
   private static final int MIN_CHILDREN = 4;
 
-  /** Where the page has grown. A tree that grows at one end leaves full pages behind. */
+  /**
+   * Where the insertion happened. A tree that grows at one end is split at that end, so that its
+   * other pages stay full.
+   */
   enum Growth {
     FRONT,
     MIDDLE,
     BACK
   }
 
-  /** Entries for a page, and what separates them from the piece before. */
+  /** One of the resulting pages, with the separator key between it and the previous one. */
   static final class Piece {
     final byte[] separator;
     final Page page;
 
-    /** The places that its entries had in the whole page, ascending. */
+    /** The indexes that this piece's entries had in the original page, in ascending order. */
     private final int[] entries;
 
     private Piece(byte[] separator, Page page, int[] entries) {
@@ -33,7 +39,9 @@ final class PageSplit {
       this.entries = entries;
     }
 
-    /** Its length without this entry of the whole page. */
+    /**
+     * Returns this piece's size, excluding the entry that had the given index in the original page.
+     */
     int bytesWithout(int entry) {
       int index = Arrays.binarySearch(entries, entry);
       return page.length() - (index < 0 ? 0 : page.entryBytes(index));
@@ -46,10 +54,10 @@ final class PageSplit {
   private final boolean byHash;
   private final long[] hashes;
 
-  /** The page's entries in the tree's order. */
+  /** The indexes of the page's entries, sorted in the tree's order. */
   private final int[] sorted;
 
-  /** The bytes before each of the sorted entries, and then those of all. */
+  /** The prefix sums of the sizes of the sorted entries, ending with the total. */
   private final int[] offsets;
 
   private final List<Piece> pieces = new ArrayList<>();
@@ -85,7 +93,10 @@ final class PageSplit {
     return bytes > sizes.pageBytes() && entries >= (page.isLeaf() ? 2 : MIN_CHILDREN);
   }
 
-  /** Each piece fits a page, or is one large element, or has elements of one hash only. */
+  /**
+   * Splits a page. Each resulting piece fits the page size, unless it is a single large element or
+   * all its elements have the same hash.
+   */
   static List<Piece> of(PageStore store, Order order, Page page, Growth growth) {
     PageSplit split = new PageSplit(store, order, page);
     int count = page.count();
@@ -106,7 +117,8 @@ final class PageSplit {
       halve(cut, to);
       return;
     }
-    // The entries keep their order, so that the stored page only loses some.
+    // Keep the entries in their original order, so that the delta against the stored page consists
+    // only of removals.
     int[] entries = Arrays.copyOfRange(sorted, from, to);
     Arrays.sort(entries);
     Page piece = new Page(page.height);
@@ -116,7 +128,7 @@ final class PageSplit {
     pieces.add(new Piece(from == 0 ? PageBytes.NONE : separator(from), piece, entries));
   }
 
-  /** The cut that divides the bytes most evenly, or -1 if there is none. */
+  /** Returns the split point that divides the bytes most evenly, or -1 if there is none. */
   private int middle(int from, int to) {
     int least = page.isLeaf() ? 1 : MIN_CHILDREN / 2;
     int best = -1;
@@ -136,7 +148,8 @@ final class PageSplit {
     int left = sorted[cut - 1];
     int right = sorted[cut];
     if (byHash) {
-      // The gap goes to the smaller element, so that few lookups have to read a large one.
+      // The hashes between the two elements go to the smaller element's page, so that few lookups
+      // have to read a large element.
       boolean leftIsLarger = page.entryBytes(left) > page.entryBytes(right);
       return PageBytes.ofFixed(
           PageStore.HASH_BYTES, leftIsLarger ? hashes[left] + 1 : hashes[right]);

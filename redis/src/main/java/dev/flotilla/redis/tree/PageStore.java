@@ -19,20 +19,36 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The pages of one key while a command works on them. The view gets no write before the save. */
+/**
+ * The working set of one collection's B+tree pages during one command. Changes are buffered, and
+ * written to the {@link KeyView} only by {@link #save}. Every page except the root is stored as a
+ * <i>part</i> (a numbered sub-record of the key), and has a <i>stamp</i> (a random version tag that
+ * its parent also stores).
+ *
+ * <p>Accessing a page that is not loaded requests it, and marks the store as {@linkplain
+ * #incomplete incomplete}. The command is then rerun once the page has been fetched.
+ */
 final class PageStore {
   static final int HASH_BITS = 53;
 
-  /** Whole bytes, as in a separator. */
+  /** The size of a hash in a separator key: {@link #HASH_BITS}, rounded up to whole bytes. */
   static final int HASH_BYTES = 7;
 
-  /** It also ends a walk through imported pages that name the same children over and over. */
+  /**
+   * The maximum page bytes that an ordinary command may visit. This limit also stops the traversal
+   * of a malformed imported tree whose pages point to the same children repeatedly.
+   */
   private static final long MAX_TOUCHED_BYTES = 256 << 20;
 
+  /**
+   * The corresponding limit for a command that has been rerun with raised limits (see {@link
+   * JobLimits#isLarge}).
+   */
   private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
+
   private static final int LEAST_PAGE_BYTES = 512;
 
-  /** The objects around a command's own copy of a page, and its spare room. */
+  /** The estimated object overhead and spare capacity of a decoded page. */
   private static final int PAGE_OVERHEAD_BYTES = 400;
 
   private static final int REMOVAL_BYTES = 32;
@@ -104,7 +120,7 @@ final class PageStore {
     return hasher.hashBytesToLong(bytes, from, to - from) >>> (Long.SIZE - HASH_BITS);
   }
 
-  /** A child that may be changed. Null if it is not read yet. */
+  /** Returns a child page that may be modified, or null if it is not loaded yet. */
   @Nullable Page child(TreeForm form, Page parent, int index) {
     Page child = peek(form, parent, index, PageBytes.NONE);
     if (child != null && held.put(child.number, child) == null) {
@@ -114,9 +130,10 @@ final class PageStore {
   }
 
   /**
-   * A child that is only read, and so need not stay in memory. Null if it is not read yet.
+   * Returns a child page for reading only, without retaining it, or null if it is not loaded yet.
    *
-   * @param buffer may hold a leaf, which is then valid only until the buffer is used again
+   * @param buffer a reusable buffer; a leaf that is decoded into it is valid only until the
+   *     buffer's next use
    */
   @Nullable Page peek(TreeForm form, Page parent, int index, byte[] buffer) {
     long number = parent.childNumber(index);
@@ -143,7 +160,10 @@ final class PageStore {
     return (long) page.length() + PAGE_OVERHEAD_BYTES;
   }
 
-  /** See {@link KeyView#streamParts}. */
+  /**
+   * Waits for a child page instead of rerunning the command, as described in {@link
+   * KeyView#streamParts}.
+   */
   void stream(Page parent, int index, Supplier<List<Long>> window) {
     if (!held.containsKey(parent.childNumber(index))) {
       view.streamParts(key, parent.childNumber(index), parent.childStamp(index), window);
@@ -163,7 +183,7 @@ final class PageStore {
     }
   }
 
-  /** Has a child read along with the pages that are missing. */
+  /** Requests that a child page be fetched along with any missing pages. */
   void prefetch(Page parent, int index) {
     long number = parent.childNumber(index);
     if (!held.containsKey(number)) {
@@ -171,7 +191,7 @@ final class PageStore {
     }
   }
 
-  /** Makes a new page a part of the key. */
+  /** Adds a new page, and allocates its part number. */
   void add(Page page) {
     limits.requirePages(PAGE_OVERHEAD_BYTES);
     page.number = root.numbers.take();
@@ -200,7 +220,9 @@ final class PageStore {
     root.numbers.release(number);
   }
 
-  /** Empties all trees in constant time. The group collects the parts later. */
+  /**
+   * Empties all trees in constant time. The key's Raft group garbage-collects the old parts later.
+   */
   void clear() {
     for (int i = 0; i < root.tops.length; i++) {
       root.tops[i] = new Page(0);
@@ -240,7 +262,7 @@ final class PageStore {
     for (Iterator<Page> pages = held.values().iterator(); pages.hasNext(); ) {
       Page page = pages.next();
       if (limits.isLarge()) {
-        pages.remove(); // or all pages would be in memory twice
+        pages.remove(); // avoids having every page in memory twice
         limits.requirePages(-heapBytes(page));
       }
       if (page.changed) {

@@ -9,22 +9,28 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The part numbers that a key does not use. Giving them out again lets a queue overwrite the same
- * records, where new numbers would leave a trail of tombstones.
+ * The free list of a collection's part numbers, which identify the sub-records that store its
+ * B+tree pages. Reusing numbers lets a queue overwrite the same records, whereas new numbers would
+ * leave many tombstones.
  *
- * <p>Numbers are taken in long runs, as in a ring, so those that a queue frees form few ranges. A
- * root remembers only the largest. Random removals may therefore lose numbers, but 48 bits last for
- * centuries even if none is used twice.
+ * <p>Numbers are allocated in long consecutive runs, as in a ring buffer, so those that a queue
+ * frees form few ranges. The tree's root stores only the largest ranges. Random removals may
+ * therefore leak numbers, but 48 bits last for centuries even without any reuse.
  */
 final class PartNumbers {
   private static final int STORED_RANGES = 16;
+
+  /**
+   * A new run starts only in a free range of at least {@link #next} divided by this many numbers.
+   */
   private static final int LONG_RUN_SHARE = 4;
+
   private static final long MAX_NUMBER = (1L << 48) - 1;
 
   /** This number and all higher ones are free. */
   private long next = 1;
 
-  /** From the first number of each free range to the one after its last. */
+  /** The free ranges below {@link #next}, as a map from inclusive start to exclusive end. */
   private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
   private long lastTaken;
@@ -94,7 +100,10 @@ final class PartNumbers {
     }
   }
 
-  /** Forgets the ranges that a root has no room for, and returns the most bytes of the rest. */
+  /**
+   * Drops the smallest ranges if there are too many to store, and returns an upper bound on the
+   * encoded size.
+   */
   int trim() {
     if (ranges.size() > STORED_RANGES) {
       ranges.entrySet().stream()

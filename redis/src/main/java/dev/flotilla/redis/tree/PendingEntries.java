@@ -11,12 +11,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries that one group has been given and has not acknowledged. One tree has them by id, and
- * another by their consumer. Ranges of ids include both ends.
+ * The pending entries list (PEL) of one consumer group: the stream entries that have been delivered
+ * but not acknowledged. One B+tree indexes them by ID, and another by consumer. ID ranges include
+ * both ends.
  */
 public final class PendingEntries {
   /**
-   * @param consumer the number of its owner
+   * A pending entry.
+   *
+   * @param consumer the number that identifies the owning consumer
    */
   public record Pending(Id id, long consumer, long deliveredAtMillis, long deliveries) {}
 
@@ -41,7 +44,7 @@ public final class PendingEntries {
     return trees.pending.get(keyOf(id));
   }
 
-  /** The highest id. */
+  /** Returns the greatest pending ID, or null if there is none. */
   public @Nullable Id last() {
     long end = trees.pending.startOf(group + 1);
     long from = Math.max(trees.pending.startOf(group), end - 1);
@@ -55,7 +58,7 @@ public final class PendingEntries {
         count);
   }
 
-  /** Only those of one consumer. */
+  /** Returns up to {@code count} of one consumer's pending entries in an ID range. */
   public List<Pending> between(Id first, Id last, long count, Consumer owner) {
     List<Pending> found = new ArrayList<>();
     for (Id id : idsOf(owner, first, last, count)) {
@@ -76,13 +79,13 @@ public final class PendingEntries {
         count);
   }
 
-  /** Has the pages read into which a consumer's entries after this id will go. */
+  /** Requests the pages into which the consumer's entries after this ID will be inserted. */
   public void prefetch(Consumer consumer, Id id) {
     var _ = get(id);
     var _ = trees.owned.get(keyOf(consumer.number(), id));
   }
 
-  /** Adds an entry, or changes it and its owner. Tells whether it is new. */
+  /** Adds or updates an entry, possibly changing its owner. Returns whether the entry is new. */
   public boolean put(Pending entry) {
     Pending old = trees.pending.put(keyOf(entry.id), value(entry));
     if (old == null || old.consumer != entry.consumer) {
@@ -94,7 +97,7 @@ public final class PendingEntries {
     return old == null;
   }
 
-  /** Tells whether it was pending. */
+  /** Removes an entry, and returns whether it was pending. */
   public boolean remove(Id id) {
     Pending old = trees.pending.remove(keyOf(id));
     if (old != null) {
@@ -106,7 +109,8 @@ public final class PendingEntries {
   long removeAllOf(Consumer owner) {
     long count = countOf(owner);
     if (count > 0 && count == count()) {
-      // This reads no leaves, so a lone consumer that never acknowledges may have many more.
+      // This consumer owns all pending entries, so range removals suffice. They skip reading the
+      // leaves, and so can handle the large backlog of a sole consumer that never acknowledges.
       trees.pending.removeFirst(group, count);
       trees.owned.removeFirst(group, count);
     } else {

@@ -10,15 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** Chooses elements at random, each with the same chance. */
+/** Uniform random sampling of a collection's elements, for commands such as SRANDMEMBER. */
 public final class Picks {
   private Picks() {}
 
   /**
-   * Ranks in random order.
+   * Returns random ranks (0-based positions) in random order.
    *
-   * @param count up to this many different ones; if it is negative, exactly so many that may repeat
-   * @throws dev.flotilla.redis.view.LimitExceeded if they pass the job's limits
+   * @param count the maximum number of distinct ranks; if negative, exactly {@code -count} ranks
+   *     are drawn with replacement
+   * @throws dev.flotilla.redis.view.LimitExceeded if the sample exceeds the command's limits
    */
   public static long[] ranks(RandomGenerator random, long size, long count, JobLimits limits) {
     if (size == 0) {
@@ -27,7 +28,7 @@ public final class Picks {
     long wanted = count < 0 ? -Math.max(count, -Long.MAX_VALUE) : Math.min(count, size);
     limits.requireElements(wanted, 0);
     long[] ranks = new long[(int) wanted];
-    // A shuffle of all ranks that stops early, and remembers only those that it has moved.
+    // A partial Fisher-Yates shuffle, which stores only the displaced ranks.
     Map<Long, Long> moved = new HashMap<>();
     for (int i = 0; i < ranks.length; i++) {
       if (count < 0) {
@@ -42,9 +43,9 @@ public final class Picks {
   }
 
   /**
-   * Reads the count of HRANDFIELD or ZRANDMEMBER, which only this option may follow.
+   * Parses the count of HRANDFIELD or ZRANDMEMBER, which may be followed only by {@code option}.
    *
-   * @param arguments at least three
+   * @param arguments the command's name and at least two arguments
    */
   public static long count(List<ByteString> arguments, String option) {
     Options options = new Options(arguments, 2);
@@ -59,8 +60,9 @@ public final class Picks {
   }
 
   /**
-   * A remainder would jump elsewhere when the size changes between two runs of a command. A
-   * fraction of the size stays near the pages that have been read for it.
+   * Returns a random number below {@code bound}, by scaling rather than by a remainder. A command
+   * that is rerun gets the same random numbers, so even if the size has changed slightly, the
+   * result stays near the B+tree pages that were already fetched.
    */
   private static long below(RandomGenerator random, long bound) {
     return Math.unsignedMultiplyHigh(random.nextLong(), bound);

@@ -12,9 +12,14 @@ import java.io.UncheckedIOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The value of a collection's key: the top page of each of its trees, and what they share. */
+/**
+ * The decoded value of a collection's key: the root page of each of its B+trees, and the metadata
+ * that they share. All other pages are stored as <i>parts</i> (numbered sub-records of the key).
+ * Optional <i>auxiliary trees</i> store a stream's consumer groups or a hash's expiring fields. The
+ * package documentation describes the format.
+ */
 final class RootRecord {
-  /** The most bytes of a length and of the byte before it. */
+  /** The maximum size of a varint length plus the byte that precedes it. */
   private static final int FIELD_OVERHEAD = 6;
 
   private static final long MAX_NUMBER = (1L << (Byte.SIZE * KeyedTree.NUMBER_BYTES)) - 2;
@@ -26,13 +31,19 @@ final class RootRecord {
   Page[] tops;
   ByteString header = ByteString.EMPTY;
 
-  /** 0 until a hash is needed. It then stays, because cursors are hashes. */
+  /**
+   * The hash seed, or 0 until one is needed. The seed never changes afterwards, because scan
+   * cursors are hash values.
+   */
   long seed;
 
-  /** Not null exactly if the collection is a hash whose fields have deadlines. */
+  /**
+   * The expiry header, which is non-null if and only if the collection is a hash with expiring
+   * fields.
+   */
   @Nullable FieldExpiry fieldExpiry;
 
-  /** The last that a group or a consumer has got. */
+  /** The last number assigned to a consumer group or a consumer. */
   private long lastNumber;
 
   RootRecord(KeyType type) {
@@ -89,7 +100,7 @@ final class RootRecord {
         && fieldExpiry.expiredFields() <= tops[1].elements();
   }
 
-  /** The number of elements, without the fields that have expired. */
+  /** Returns the number of elements, excluding expired hash fields. */
   long elements() {
     return tops[0].elements()
         + (fieldExpiry == null ? 0 : tops[1].elements() - fieldExpiry.expiredFields());
@@ -104,7 +115,10 @@ final class RootRecord {
     }
   }
 
-  /** Makes the type's further trees usable. They are stored only if one has an element. */
+  /**
+   * Creates the type's auxiliary trees if they are absent. They are stored only if at least one is
+   * nonempty.
+   */
   void addFurtherTrees() {
     int known = tops.length;
     tops = Arrays.copyOf(tops, type.trees().size() + type.furtherTrees().size());
@@ -117,7 +131,7 @@ final class RootRecord {
     return furtherBytes() > 0;
   }
 
-  /** Of the leaves of the further trees. */
+  /** Returns the total size of the leaves of the auxiliary trees. */
   long furtherBytes() {
     long bytes = 0;
     for (int i = type.trees().size(); i < tops.length; i++) {
@@ -126,7 +140,7 @@ final class RootRecord {
     return bytes;
   }
 
-  /** A number that nothing in the further trees has. */
+  /** Allocates an unused number for a consumer group or a consumer. */
   long takeNumber() {
     if (lastNumber == MAX_NUMBER) {
       throw CommandError.unreadable();

@@ -3,8 +3,8 @@ package dev.flotilla.redis.tree;
 import java.util.List;
 
 /**
- * One step of a scan.
+ * The result of one step of a cursor-based scan of a collection, as in HSCAN.
  *
- * @param cursor where the next step begins, below 2^53; 0 after the last
+ * @param cursor the cursor for the next step, which is below 2^53, or 0 if the scan is complete
  */
 public record Slice<T>(long cursor, List<T> items) {}

@@ -16,24 +16,33 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A collection as one command sees it. An absent key is an empty collection. Changes reach the view
- * only with {@link #save}, so a command must not open one key twice and change both.
+ * A Redis collection that is stored in counted B+trees, opened for one command. An absent key is an
+ * empty collection. Changes are buffered until {@link #save}, so a command must not open the same
+ * key twice and modify both instances. Optional <i>auxiliary trees</i> store a stream's consumer
+ * groups or a hash's expiring fields.
  *
- * <p>Ranks count from 0. A range includes its start but not its end, which may lie beyond the size.
+ * <p>Ranks are 0-based positions. A range includes its start but not its end, which may exceed the
+ * size.
  *
- * @param <T> an element
+ * @param <T> the element type
  */
 public abstract sealed class StoredCollection<T>
     permits TreeList, TreeHash, TreeMembers, TreeZSet, TreeStream {
-  /** When more pages than this go and fewer stay, the collection is written anew. */
+  /**
+   * The threshold for rebuilding: if a removal deletes more than this many pages and leaves fewer,
+   * the remaining elements are rewritten instead.
+   */
   private static final int REBUILD_PAGES = 256;
 
-  /** What a stream's entry may have beyond a value's limit, for its other fields and the names. */
+  /**
+   * The bytes by which a stream entry may exceed the value size limit, to allow for its field names
+   * and other values.
+   */
   public static final int ENTRY_EXTRA_BYTES = 64 << 10;
 
   /**
-   * The root of a collection while an import uploads its pages. No release can decode it, so no
-   * command reads or changes half a collection.
+   * The value of a collection's key while an import uploads its pages. No release can decode it, so
+   * no command reads or modifies a partial collection.
    */
   public static final ByteString IMPORT_PLACEHOLDER = RootRecord.IMPORT_PLACEHOLDER;
 
@@ -51,7 +60,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * Returns an element, a field or a value that is about to be stored.
+   * Checks the size of an element, field or value that is about to be stored, and returns it.
    *
    * @throws LimitExceeded if it is too large
    */
@@ -59,7 +68,10 @@ public abstract sealed class StoredCollection<T>
     return requireWithin(context.maxValueBytes(), element);
   }
 
-  /** The same for the fields and values of a stream's entry, which it returns packed. */
+  /**
+   * Checks the sizes of a stream entry's fields and values, and returns them packed into one
+   * payload.
+   */
   public static ByteString storableEntry(CommandContext context, List<ByteString> fields) {
     fields.forEach(text -> requireStorable(context, text));
     return requireWithin(context.maxValueBytes() + ENTRY_EXTRA_BYTES, PackedStrings.pack(fields));
@@ -74,18 +86,24 @@ public abstract sealed class StoredCollection<T>
     return element;
   }
 
-  /** The bytes of a collection's root and of its leaves. The pages between them add little. */
+  /**
+   * Returns the size of a collection's root and leaves. Inner pages add little, and are not
+   * counted.
+   */
   public static long storedBytes(Item item) {
-    var _ = RootRecord.decode(item.knownType(), item.value()); // refuses an unknown form
+    var _ = RootRecord.decode(item.knownType(), item.value()); // rejects an unknown format
     return KeyBytes.ofCollection(item.type().stored(), item.value());
   }
 
-  /** The number of a collection's elements, which its root tells. */
+  /** Returns the number of elements in a collection, using only its root. */
   public static long sizeOf(Item item) {
     return RootRecord.decode(item.knownType(), item.value()).elements();
   }
 
-  /** Gives the place of a member or a field in the tree by hash; null while there is none. */
+  /**
+   * Returns the hash function that orders the collection's members or fields, or null if the
+   * collection has no hash seed yet.
+   */
   public static @Nullable ToLongFunction<ByteString> placesIn(Item item) {
     long seed = RootRecord.decode(item.type(), item.value()).seed;
     if (seed == 0) {
@@ -95,7 +113,10 @@ public abstract sealed class StoredCollection<T>
     return name -> PageStore.hash(hasher, name.toByteArray(), 0, name.size());
   }
 
-  /** Whether a scan that began in one of two roots of a type may go on in the other. */
+  /**
+   * Returns whether two collections of the same type have the same hash order, so that a scan
+   * cursor of one is valid for the other.
+   */
   public static boolean haveOneOrder(Item one, Item other) {
     return RootRecord.decode(one.type(), one.value()).seed
         == RootRecord.decode(other.type(), other.value()).seed;
@@ -105,7 +126,7 @@ public abstract sealed class StoredCollection<T>
     return store.type;
   }
 
-  /** Whether the key was present when it was opened. */
+  /** Returns whether the key existed when the collection was opened. */
   public final boolean exists() {
     return store.existed();
   }
@@ -118,28 +139,32 @@ public abstract sealed class StoredCollection<T>
     return tree.top().count() == 0;
   }
 
-  /** The bytes of all elements, with a few for each one's lengths. */
+  /** Returns the total size of all elements, including their length prefixes. */
   public long bytes() {
     return tree.bytes();
   }
 
   /**
-   * Whether a page was not read yet, so that the run is discarded. Lookups may then have found
-   * nothing, ranges may be short, and changes may have been skipped.
+   * Returns whether an operation needed a page that is not loaded yet, so that this run of the
+   * command will be discarded and repeated. In that case, lookups may have found nothing, ranges
+   * may be short, and changes may have been skipped.
    */
   public final boolean incomplete() {
     return store.incomplete();
   }
 
   /**
-   * @throws LimitExceeded if the range passes the job's limits
+   * Returns the elements in a range of ranks.
+   *
+   * @throws LimitExceeded if the range exceeds the command's limits
    */
   public List<T> range(long from, long to) {
     return reader.range(from, to, PagePrefetch.RANGE);
   }
 
   /**
-   * Like a range, but it ends early after about 1 MiB. It has at least one element if any is there.
+   * Returns a prefix of {@link #range} that is limited to about 1 MiB, but has at least one element
+   * unless the range is empty.
    */
   public List<T> piece(long from, long to) {
     return reader.piece(from, to);
@@ -149,29 +174,30 @@ public abstract sealed class StoredCollection<T>
     return range(0, Long.MAX_VALUE);
   }
 
-  /** The elements with these ranks, which may repeat. */
+  /** Returns the elements at the given ranks, which may repeat. */
   public List<T> at(long[] ranks) {
     return reader.at(ranks);
   }
 
   /**
-   * Random elements.
+   * Returns random elements.
    *
-   * @param count up to this many different ones; if it is negative, exactly so many that may repeat
+   * @param count the maximum number of distinct elements; if negative, exactly {@code -count}
+   *     elements are drawn with replacement
    */
   public final List<T> pick(RandomGenerator random, long count) {
     return count >= size() ? all() : at(Picks.ranks(random, size(), count, store.limits));
   }
 
   /**
-   * Writes the changes, if there are any. The key of an empty collection goes, unless it has a
-   * header.
+   * Writes any changes. An empty collection's key is deleted, unless its type has a metadata
+   * header, as streams do.
    */
   public void save() {
     store.save();
   }
 
-  /** Removes a range from a collection that has only one tree. */
+  /** Removes a range from a collection whose elements are all in one tree. */
   final void cut(long from, long to) {
     long end = Math.min(to, size());
     if (!rebuildWithout(from, end)) {
@@ -179,14 +205,17 @@ public abstract sealed class StoredCollection<T>
     }
   }
 
-  /** Adds an element, at the end if the collection has an order. */
+  /**
+   * Adds an element while the collection is being rebuilt or imported. In an ordered collection,
+   * the element goes at the end.
+   */
   public abstract void restore(T element);
 
   /**
-   * Removes a range by writing the rest anew, if that is cheaper. So trimming a collection of any
-   * size to a few elements stays within the limit of a write.
+   * Removes a range by rewriting the remaining elements, if that is cheaper. Trimming a collection
+   * of any size to a few elements thus stays within the size limit of a write.
    *
-   * @return false if the range is still to be removed
+   * @return false if the caller still has to remove the range
    */
   final boolean rebuildWithout(long from, long to) {
     long size = size();
@@ -209,7 +238,7 @@ public abstract sealed class StoredCollection<T>
     return true;
   }
 
-  /** For each element of the further trees, the step that adds it again. */
+  /** Returns one action per entry of the auxiliary trees, which reinserts that entry. */
   private List<Runnable> furtherElements() {
     List<Runnable> steps = new ArrayList<>();
     for (int slot = type().trees().size(); slot < store.root.tops.length; slot++) {

@@ -4,38 +4,48 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.Arrays;
 
 /**
- * Finds the blocks in which a Redis with its default settings would hold a stream. A block ends
- * after 100 entries, or before the entry that would fill 4 KiB.
+ * Computes the boundaries of the <i>blocks</i> (listpack nodes) in which Redis, with its default
+ * settings, would store a stream, so that approximate trimming ({@code ~}) behaves as in Redis. A
+ * block ends after 100 entries, or before the entry that would fill 4 KiB.
  *
- * <p>Blocks are not stored. Trimming with {@code ~} leaves the first entry at the start of one, so
- * the others follow from counting bytes as Redis does: a block names the fields of its first entry
- * once, and has ids as distances and integers as numbers. A long trim reads only its first blocks,
- * takes those that follow to be as long, and reads its last ones again.
+ * <p>Blocks are not stored. Approximate trimming leaves the first entry at the start of a block, so
+ * later boundaries follow from counting bytes as Redis does: a block stores the field names of its
+ * first entry once, IDs as deltas, and numeric strings as integers. A long trim reads only its
+ * first blocks, extrapolates their length to the following ones, and then reads its last blocks.
  */
 final class StreamBlocks implements TreeWalk.EntryVisitor {
   private static final int MAX_BYTES = 4096;
   private static final long MAX_WALKED_BYTES = 256 << 10;
 
-  /** An entry that is stored with more bytes is a block of its own, and need not be read. */
+  /** The stored size above which an entry certainly fills a whole block, and need not be read. */
   private static final int LARGE_ENTRY_BYTES = 4 * MAX_BYTES;
 
-  /** Redis's frame around a block, with its two counters and the mark after the fields' names. */
+  /**
+   * The fixed size of a block: the listpack's header and terminator, the two entry counts, and the
+   * terminator of the field names.
+   */
   private static final int FRAME_BYTES = 13;
 
-  /** The distances of ids may take so much more in a block's later entries. */
+  /** An allowance for the larger ID deltas of a block's later entries. */
   private static final int LATER_ID_BYTES = 4;
 
   private static final int MAX_INTEGER_DIGITS = 19;
 
-  /** The entries that an exact trim has left of the first block, if that had the most. */
+  /**
+   * The number of entries that exact trimming has left in the first block, assuming that blocks
+   * have the maximum number of entries.
+   */
   private final int leftOfFirst;
 
   private long walkedBytes;
 
-  /** The entries of the block before {@link #start}, if the walk has ended there. Else 0. */
+  /**
+   * The number of entries in the block before {@link #start} if the scan stopped there at its byte
+   * limit, and otherwise 0.
+   */
   private int endedAfter;
 
-  // Of the present block.
+  // The state of the current block.
   private long start;
   private int entries;
   private long bytes;
@@ -49,13 +59,13 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
   }
 
   /**
-   * The rank of the first entry in the block that has this one.
+   * Returns the rank of the first entry of the block that contains the entry at {@code rank}.
    *
-   * @param removedBefore the entries that the stream has lost in its life
+   * @param removedBefore the number of entries ever removed from the stream
    */
   static long startOfBlock(Tree tree, long rank, long removedBefore) {
     StreamBlocks blocks = new StreamBlocks(removedBefore);
-    // After the first walk, each further one at least halves what is left.
+    // Each scan after the first at least halves the remaining distance.
     do {
       blocks.endedAfter = 0;
       new TreeWalk(tree, blocks.start, rank + 1, blocks)
@@ -112,7 +122,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     return bytesWithoutEntries + each * TreeStream.BLOCK_ENTRIES < MAX_BYTES;
   }
 
-  /** Tells whether the walk goes on. */
+  /** Ends the current block, and returns whether the scan should continue. */
   private boolean endBlock() {
     start += entries;
     endedAfter = walkedBytes > MAX_WALKED_BYTES ? entries : 0;
@@ -120,12 +130,12 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     return endedAfter == 0;
   }
 
-  /** Counts an entry without its id. */
+  /** Adds an entry's encoded size, excluding its ID, to the current block. */
   private void add(byte[] data, int from, int to) {
     long names = 0;
     int fields = 0;
     long values = 0;
-    // In the first entry, for as long as the names are the same.
+    // The matching offset in the block's first entry, or -1 once a field name has differed.
     int inFirst = 0;
     for (int at = from; at < to; fields++) {
       int nameEnd = endOf(data, at, to);
@@ -139,7 +149,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
       bytesWithoutEntries = FRAME_BYTES + integerBytes(fields) + names;
       bytes = bytesWithoutEntries;
     }
-    // An entry has flags, and ends with the number of its parts.
+    // An entry starts with flags, and ends with the count of its listpack elements.
     bytes += integerBytes(0) + values;
     bytes +=
         inFirst == firstPayload.length
@@ -147,7 +157,10 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
             : integerBytes(fields) + names + integerBytes(2L * fields + 4);
   }
 
-  /** The offset of the first entry's next field, or -1 if this one has another name. */
+  /**
+   * Compares a field name with the one at {@code offset} in the block's first entry. Returns the
+   * offset of that entry's next field, or -1 if the names differ.
+   */
   private int afterSameName(int offset, byte[] data, int from, int to) {
     int end = offset + to - from;
     boolean same =
@@ -175,7 +188,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     return end;
   }
 
-  /** What Redis needs for the string whose length is at this offset. */
+  /** Returns the listpack size of the length-prefixed string at {@code offset}. */
   private static int stringBytes(byte[] data, int offset, int end) {
     int from = PageBytes.contentOf(data, offset);
     int length = end - from;

@@ -9,26 +9,37 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The consumer groups of a stream, in its further trees. They are saved with the stream. */
+/**
+ * The consumer groups of a stream. Their state is kept in six auxiliary B+trees under the stream's
+ * key, which are saved together with the stream.
+ */
 public final class StreamGroups {
-  /** Of the name of a group or a consumer. */
+  /** The maximum size of a group or consumer name. */
   public static final int MAX_NAME_BYTES = 4096;
 
-  /** What a group has read, if nobody can count it. */
+  /** The value of a group's entries-read counter when it cannot be determined. */
   public static final long UNKNOWN = -1;
 
-  /** How much of a destroyed group goes at once, and how much with each later write. */
+  /** The maximum number of a group's tree entries that {@link #destroy} removes immediately. */
   private static final long REMOVED_AT_ONCE = 20_000;
 
+  /** The maximum number of a destroyed group's tree entries that each later write removes. */
   private static final long REMOVED_LATER = 2_000;
 
-  /** Names seldom change, so they leave the root early. */
+  /**
+   * The size above which consumer names move out of the root record. The limit is low, because
+   * every write sends the whole root, and names rarely change.
+   */
   private static final int NAMES_IN_ROOT_BYTES = 256;
 
   /**
-   * @param number with which the keys of its consumers and pending entries begin
-   * @param lastId it has been given the entries up to this one
-   * @param entriesRead how many of the entries ever added lie up to there, or {@link #UNKNOWN}
+   * A consumer group.
+   *
+   * @param number the identifier that prefixes the tree keys of the group's consumers and pending
+   *     entries
+   * @param lastId the ID of the last entry delivered to the group
+   * @param entriesRead how many of the entries ever added have an ID up to {@code lastId}, or
+   *     {@link #UNKNOWN}
    */
   public record Group(ByteString name, long number, Id lastId, long entriesRead) {
     public Group at(Id id, long read) {
@@ -69,15 +80,15 @@ public final class StreamGroups {
     return groups.get(name.toByteArray());
   }
 
-  /** By name. */
+  /** Returns all groups, ordered by name. */
   public List<Group> all() {
     return groups.range(0, count(), Long.MAX_VALUE);
   }
 
   /**
-   * The group with the next higher name.
+   * Returns the next group in name order, or null if there is none.
    *
-   * @param name null for the first
+   * @param name the exclusive lower bound, or null for the first group
    */
   public @Nullable Group after(@Nullable ByteString name) {
     long rank = name == null ? 0 : groups.countBelow(name.toByteArray(), true);
@@ -85,7 +96,9 @@ public final class StreamGroups {
   }
 
   /**
-   * @param name that no group has
+   * Creates a group.
+   *
+   * @param name a name that no group of the stream has
    * @throws LimitExceeded if the name is too long
    */
   public Group create(ByteString name, Id lastId, long entriesRead) {
@@ -101,8 +114,8 @@ public final class StreamGroups {
   }
 
   /**
-   * The group is gone at once. One write cannot remove millions of pending entries, so later ones
-   * {@linkplain #tidy remove} the rest.
+   * Destroys a group, which disappears immediately. A single write cannot remove millions of
+   * pending entries, so later writes {@linkplain #tidy remove} the rest.
    */
   public void destroy(Group group) {
     groups.remove(group.name.toByteArray());
@@ -111,7 +124,7 @@ public final class StreamGroups {
     }
   }
 
-  /** Removes some of what destroyed groups have left. */
+  /** Removes some of the leftover tree entries of destroyed groups. */
   void tidy() {
     for (long number : destroyed.range(0, destroyed.size(), 1)) {
       if (removeContent(number, REMOVED_LATER)) {
@@ -120,7 +133,7 @@ public final class StreamGroups {
     }
   }
 
-  /** Tells whether nothing is left. */
+  /** Removes up to {@code most} of a group's tree entries, and returns true if none can remain. */
   private boolean removeContent(long number, long most) {
     long left = most;
     for (KeyedTree<?> tree : List.of(pending, owned, consumers, names)) {

@@ -8,9 +8,13 @@ import dev.flotilla.redis.view.TreeForm.Order;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds and changes the elements of one B+tree. A change whose leaf is not read is skipped. */
+/**
+ * Lookup, insertion and removal in one counted B+tree of a collection. The root page is stored in
+ * the key's value, and every other page in a separate record that is loaded on demand. A change
+ * whose leaf is not loaded is skipped, because the command is rerun once the page has been fetched.
+ */
 final class Tree {
-  /** An entry's lengths, and its offset in a page that is in memory. */
+  /** The memory of an entry's length prefixes and of its offset in a decoded page. */
   private static final long ENTRY_OVERHEAD_BYTES = 16;
 
   final PageStore store;
@@ -20,7 +24,10 @@ final class Tree {
   private final int loneRootBytes;
 
   /**
-   * @param slot which of the root's trees this is
+   * Opens one of a collection's trees.
+   *
+   * @param slot the tree's index within the collection
+   * @param loneRootBytes the size up to which the whole tree is a single leaf in the key's value
    */
   Tree(PageStore store, int slot, int loneRootBytes) {
     this.store = store;
@@ -37,12 +44,12 @@ final class Tree {
     return store.root.tops[slot];
   }
 
-  /** A child that may be changed. Null if it is not read yet. */
+  /** Returns a child page that may be modified, or null if it is not loaded yet. */
   @Nullable Page child(Page parent, int index) {
     return store.child(form, parent, index);
   }
 
-  /** A child that is only read. Null if it is not read yet. */
+  /** Returns a child page for reading only, or null if it is not loaded yet. */
   @Nullable Page peek(Page parent, int index) {
     return store.peek(form, parent, index, PageBytes.NONE);
   }
@@ -56,7 +63,9 @@ final class Tree {
   }
 
   /**
-   * @param rank at least 0; from the size on it means the place after the last element
+   * Returns the path to the element at a rank.
+   *
+   * @param rank a 0-based position; the size or more denotes the position after the last element
    */
   TreePath at(long rank, PagePrefetch ahead) {
     Page page = top();
@@ -80,7 +89,7 @@ final class Tree {
     return path;
   }
 
-  /** The place of a key in a tree by hash or by key. */
+  /** Returns the path to a key or to its insertion point, in a tree ordered by hash or by key. */
   TreePath find(byte[] key) {
     boolean hashed = form.order() == Order.HASH;
     TreePath path =
@@ -94,12 +103,12 @@ final class Tree {
     return path;
   }
 
-  /** The start of the leaf that would have this hash. */
+  /** Returns the path to the start of the leaf that covers this hash. */
   TreePath leafOfHash(long hash) {
     return descend(PageBytes.ofFixed(PageStore.HASH_BYTES, hash));
   }
 
-  /** Replaces the element that the path has found, or else inserts one. */
+  /** Replaces the element at the path if one was found, and otherwise inserts one. */
   void put(TreePath path, byte[] key, ByteString value) {
     if (path.found) {
       path.leaf().remove(path.index(), path.index() + 1);
@@ -119,7 +128,7 @@ final class Tree {
     insert(at(Long.MAX_VALUE, PagePrefetch.NONE), key, value);
   }
 
-  /** Tells whether the path had found an element. */
+  /** Removes the element at the path, and returns whether there was one. */
   boolean remove(TreePath path) {
     if (path.found) {
       path.leaf().remove(path.index(), path.index() + 1);
@@ -128,7 +137,10 @@ final class Tree {
     return path.found;
   }
 
-  /** Reads the inner pages of the range, but only the leaves at its ends. */
+  /**
+   * Removes a range of ranks. This reads the inner pages of the range, but only the leaves at its
+   * ends.
+   */
   void removeRange(long from, long to) {
     if (from < to) {
       removeRange(top(), from, to);
@@ -194,7 +206,7 @@ final class Tree {
     return path;
   }
 
-  /** Whether the key belongs into this child or a later one. */
+  /** Returns whether the key belongs in this child or a later one. */
   private boolean reaches(byte[] key, Page parent, int index) {
     if (parent.compareKey(index, key) > 0) {
       return false;
@@ -236,7 +248,10 @@ final class Tree {
     return back ? Growth.BACK : front ? Growth.FRONT : Growth.MIDDLE;
   }
 
-  /** Carries a change of the path's leaf up to the root. */
+  /**
+   * Propagates a change of the path's leaf up to the root, splitting oversized pages and removing
+   * empty ones.
+   */
   private void repair(TreePath path, Growth growth) {
     for (int height = 1; height < path.pages.length; height++) {
       Page page = path.pages[height - 1];
@@ -256,11 +271,15 @@ final class Tree {
   }
 
   /**
-   * @param added the entry that the page has just got; -1 = none
+   * Splits a page, and links the resulting pages into its parent.
+   *
+   * @param added the index of the entry that was just inserted into the page, or -1 if there is
+   *     none
    */
   private void split(Page parent, int index, Page page, Growth growth, int added) {
     List<Piece> pieces = PageSplit.of(store, form.order(), page, growth);
-    // The piece with most of the stored bytes stays in their part, so that they are not sent again.
+    // The piece with most of the already stored bytes keeps the page's record, so that those bytes
+    // are not sent again.
     Piece staying = pieces.getFirst();
     for (Piece piece : pieces) {
       staying = piece.bytesWithout(added) > staying.bytesWithout(added) ? piece : staying;
@@ -292,7 +311,8 @@ final class Tree {
       split(above, 0, top, growth, -1);
       top = above;
     }
-    // A large element stays in its part, because each change sends the whole root.
+    // Collapse a root with a single child, unless that child is a large leaf: every change sends
+    // the whole root.
     while (top.count() == 1
         && (top.height > 1 || (top.height == 1 && top.childBytes(0) <= loneRootBytes))) {
       Page child = peek(top, 0);

@@ -9,15 +9,18 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Copies a key with its parts. The pages keep their numbers and stamps. */
+/**
+ * Copies a key, including the B+tree pages of a collection, which are stored as parts (numbered
+ * sub-records of the key). The pages keep their numbers and version tags.
+ */
 public final class TreeCopy {
   private TreeCopy() {}
 
   /**
    * Replaces {@code to} with a copy of {@code from} that does not expire.
    *
-   * @return false if nothing is copied, because the source is absent or not read yet
-   * @throws LimitExceeded if it is too large for one write
+   * @return false if nothing was copied, because the source is absent or not completely loaded yet
+   * @throws LimitExceeded if the source is too large for one write
    */
   public static boolean copy(KeyView source, ByteString from, KeyView target, ByteString to) {
     Item item = source.get(from);
@@ -51,10 +54,11 @@ public final class TreeCopy {
   }
 
   /**
-   * Asks for all pages of a collection, a level of its trees in each run.
+   * Requests all pages of a collection. The command is rerun while pages are missing, and each run
+   * loads one more level of the trees.
    *
-   * @return whether all are read
-   * @throws LimitExceeded if the collection passes the job's limits
+   * @return whether all pages are loaded
+   * @throws LimitExceeded if the collection exceeds the command's limits
    */
   public static boolean readAll(KeyView view, ByteString key, KeyType type) {
     PageStore store = PageStore.open(view, key, type, PageSizes.STANDARD);

@@ -10,14 +10,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hash. A field is either in the first tree or among the {@link ExpiringFields}, and ranks count
- * the latter first. While a tree fits the root, its fields keep the order of insertion.
+ * A Redis hash, stored in B+trees ordered by the hash of the field name. Fields with a deadline
+ * (expiration time) are kept in {@link ExpiringFields} and rank first; all others are in the main
+ * tree. While a tree fits in its root page, its fields keep their insertion order.
  *
  * <p>This class reads no clock. Commands open a hash through {@link LiveHashes}, which expires the
  * fields that are due.
  */
 public final class TreeHash extends StoredCollection<HashField> {
-  /** Null until a field has a deadline. */
+  /** The fields that have a deadline, or null until there is one. */
   private @Nullable ExpiringFields expiring;
 
   TreeHash(PageStore store) {
@@ -43,13 +44,13 @@ public final class TreeHash extends StoredCollection<HashField> {
     return field != null ? field : tree.find(name.toByteArray()).read(TreeHash::persistentField);
   }
 
-  /** Returns 0 if the field is absent, or has no deadline. */
+  /** Returns a field's deadline, or 0 if the field is absent or does not expire. */
   public long deadlineOf(ByteString name) {
     HashField field = expiring == null ? null : expiring.get(name);
     return field == null ? 0 : field.expiresAtMillis();
   }
 
-  /** Stores a field without a deadline, and tells whether it is new. */
+  /** Stores a field without a deadline, and returns whether it is new. */
   public boolean put(ByteString name, ByteString value) {
     boolean hadDeadline = expiring != null && expiring.remove(name);
     byte[] key = name.toByteArray();
@@ -59,7 +60,9 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   /**
-   * @param expiresAtMillis 0 = never; otherwise later than {@link LiveHashes#now}
+   * Stores a field.
+   *
+   * @param expiresAtMillis a time after {@link LiveHashes#now}, or 0 if the field does not expire
    */
   public void put(ByteString name, ByteString value, long expiresAtMillis) {
     if (expiresAtMillis == 0) {
@@ -73,7 +76,7 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   public boolean remove(ByteString name) {
-    // An expired field stays, because a command that finds nothing must not write.
+    // An expired field is left in place, because a command that finds nothing must not write.
     return expiring != null && expiring.get(name) != null
         ? expiring.remove(name)
         : tree.remove(tree.find(name.toByteArray()));
@@ -102,7 +105,10 @@ public final class TreeHash extends StoredCollection<HashField> {
     return tree.bytes() + (expiring == null ? 0 : expiring.bytes());
   }
 
-  /** A range of all fields need not be in the order of their ranks. */
+  /**
+   * Returns the fields in a range of ranks. If the range covers the whole hash, they may not be in
+   * rank order.
+   */
   @Override
   public List<HashField> range(long from, long to) {
     if (expiring == null) {
@@ -156,11 +162,12 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   /**
-   * Both trees have one order, and a step covers the same hashes in each. So a scan returns a field
-   * once even if it gains or loses a deadline meanwhile.
+   * Returns one step of a scan. Expiring and persistent fields have the same hash order, and a step
+   * covers the same hash range in both trees. A scan therefore returns a field exactly once, even
+   * if it gains or loses a deadline meanwhile.
    *
-   * @param cursor 0, or that of the step before
-   * @param count a hint, at least 1
+   * @param cursor 0 to start, or the cursor returned by the previous step
+   * @param count a hint for the number of fields, at least 1
    */
   public Slice<HashField> scan(long cursor, long count) {
     Slice<HashField> persistent = reader.scan(cursor, count);
@@ -182,10 +189,11 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   /**
-   * Drops all expired fields by writing the live ones anew. The group then collects the old pages.
+   * Drops all expired fields by rewriting the live ones. The key's Raft group then garbage-collects
+   * the old pages.
    *
-   * @return false if the live fields are too large for that. A run that lacks a page gets true, and
-   *     is repeated
+   * @return false if the live fields are too large to rewrite. If a page is not loaded yet, the
+   *     result is true, and the command is rerun
    */
   boolean rebuild() {
     List<HashField> live = piece(0, size());

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** A list. */
+/** A Redis list, stored as a counted B+tree that is indexed by position. */
 public final class TreeList extends StoredCollection<ByteString> {
   TreeList(PageStore store) {
     super(new Tree(store, 0), Page::value);
@@ -17,7 +17,7 @@ public final class TreeList extends StoredCollection<ByteString> {
     return new TreeList(PageStore.open(view, key, KeyType.LIST, PageSizes.STANDARD));
   }
 
-  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  /** Returns an empty list that, when saved, replaces the key and clears its TTL. */
   public static TreeList replacing(KeyView view, ByteString key) {
     return new TreeList(PageStore.replacing(view, key, KeyType.LIST));
   }
@@ -30,9 +30,7 @@ public final class TreeList extends StoredCollection<ByteString> {
     tree.put(tree.at(index, PagePrefetch.NONE), PageBytes.NONE, element);
   }
 
-  /**
-   * @param index the size appends
-   */
+  /** Inserts an element before the given index. An index equal to the size appends. */
   public void insert(long index, ByteString element) {
     tree.insert(tree.at(index, PagePrefetch.NONE), PageBytes.NONE, element);
   }
@@ -67,16 +65,16 @@ public final class TreeList extends StoredCollection<ByteString> {
     return elements;
   }
 
-  /** Reads only the leaves at the ends of the range. */
+  /** Removes a range, without reading the leaves that are entirely inside it. */
   public void removeRange(long from, long to) {
     cut(from, to);
   }
 
   /**
-   * Looks for an element in a range, and reads further ahead the longer that takes.
+   * Searches a range for an element. The read-ahead grows as the search proceeds.
    *
-   * @param onMatch gets the index of each match, and must not change the list; false ends the
-   *     search
+   * @param onMatch receives the index of each match, and returns false to end the search; must not
+   *     modify the list
    */
   public void find(
       ByteString element, long from, long to, boolean backwards, LongPredicate onMatch) {

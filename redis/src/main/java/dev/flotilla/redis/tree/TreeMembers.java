@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 
-/** A set. While it fits its root, its members keep the order of insertion. */
+/**
+ * A Redis set, stored as a B+tree ordered by the hashes of its members. While the set fits in its
+ * root page, the members keep their insertion order.
+ */
 public final class TreeMembers extends StoredCollection<ByteString> {
   TreeMembers(PageStore store) {
     super(new Tree(store, 0), Page::key);
@@ -14,7 +17,7 @@ public final class TreeMembers extends StoredCollection<ByteString> {
     return new TreeMembers(PageStore.open(view, key, KeyType.SET, PageSizes.STANDARD));
   }
 
-  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  /** Returns an empty set that, when saved, replaces the key and clears its TTL. */
   public static TreeMembers replacing(KeyView view, ByteString key) {
     return new TreeMembers(PageStore.replacing(view, key, KeyType.SET));
   }
@@ -23,7 +26,7 @@ public final class TreeMembers extends StoredCollection<ByteString> {
     return tree.find(member.toByteArray()).found;
   }
 
-  /** Tells whether the member is new. */
+  /** Adds a member, and returns whether it is new. */
   public boolean add(ByteString member) {
     byte[] key = member.toByteArray();
     TreePath path = tree.find(key);
@@ -37,14 +40,16 @@ public final class TreeMembers extends StoredCollection<ByteString> {
     return tree.remove(tree.find(member.toByteArray()));
   }
 
-  /** Takes constant time. */
+  /** Removes all members in constant time. */
   public void clear() {
     cut(0, Long.MAX_VALUE);
   }
 
   /**
-   * @param cursor 0, or that of the step before
-   * @param count a hint, at least 1
+   * Returns one step of a scan.
+   *
+   * @param cursor 0 to start, or the cursor returned by the previous step
+   * @param count a hint for the number of members, at least 1
    */
   public Slice<ByteString> scan(long cursor, long count) {
     return reader.scan(cursor, count);

@@ -3,14 +3,17 @@ package dev.flotilla.redis.tree;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from a root to a place in a leaf, by height. It ends early at a page that is not read
- * yet, and is valid until its tree changes.
+ * The path from the root of a B+tree to a position in a leaf. Its arrays are indexed by page
+ * height, with the leaf at 0. The path ends early if a page is not loaded yet, and is valid until
+ * the tree changes.
  */
 final class TreePath {
   final Page[] pages;
   final int[] indexes;
 
-  /** Whether the place holds the element that was looked for. Otherwise it would go there. */
+  /**
+   * Whether the requested element is at this position. If not, the position is its insertion point.
+   */
   boolean found;
 
   private int lowest;
@@ -36,7 +39,8 @@ final class TreePath {
   }
 
   /**
-   * The size of the leaf, which its parent tells before it is read; 0 = unknown, or in the root.
+   * Returns the leaf's size as recorded in its parent, so the leaf need not be loaded. Returns 0 if
+   * the parent is not loaded, or the leaf is the root.
    */
   long leafBytes() {
     return lowest <= 1 && pages.length > 1 ? pages[1].childBytes(indexes[1]) : 0;
@@ -50,7 +54,10 @@ final class TreePath {
     return found ? reader.read(leaf(), index()) : null;
   }
 
-  /** The elements before the place, or before the page that is not read yet. */
+  /**
+   * Returns the number of elements before this position, or before the unloaded page at which the
+   * path ends.
+   */
   long rank() {
     long rank = indexes[0];
     for (int height = Math.max(1, lowest); height < pages.length; height++) {
@@ -59,7 +66,10 @@ final class TreePath {
     return rank;
   }
 
-  /** In a tree by hash: where the next leaf begins, or 0 after the last. */
+  /**
+   * Returns the hash at which the next leaf of a hash-ordered tree begins, or 0 if this leaf is the
+   * last.
+   */
   long nextHash() {
     for (int height = Math.max(1, lowest); height < pages.length; height++) {
       if (indexes[height] + 1 < pages[height].count()) {

@@ -4,9 +4,12 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads many elements of a tree, within the job's limits. */
+/**
+ * Reads elements from a counted B+tree by rank or by scan cursor, within the running command's
+ * memory limits.
+ */
 final class TreeReader<T> {
-  /** A step of a scan ends after this much, whatever count it was asked for. */
+  /** The size after which a scan step ends, regardless of the requested count. */
   static final long SLICE_BYTES = 1 << 20;
 
   private final Tree tree;
@@ -28,7 +31,8 @@ final class TreeReader<T> {
             : 0;
     if (tree.store.incomplete()
         && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
-      // The ranks may be estimates.
+      // A page was not loaded, so the ranks may be estimates and must not trigger a limit error.
+      // The command will be rerun.
       return List.of();
     }
     tree.store.limits.requireElements(end - from, bytes);
@@ -38,7 +42,7 @@ final class TreeReader<T> {
     return items;
   }
 
-  /** Like a range, but it may end early to stay near {@link #SLICE_BYTES}. */
+  /** Returns a prefix of {@link #range} that is limited to about {@link #SLICE_BYTES}. */
   List<T> piece(long from, long to) {
     List<T> items = new ArrayList<>();
     new TreeWalk(tree, from, to, (_, leaf, index) -> items.add(reader.read(leaf, index)))
@@ -61,11 +65,11 @@ final class TreeReader<T> {
   }
 
   /**
-   * In a tree by hash: the elements from the cursor on, in whole leaves. Each element that is there
-   * from the first step to the last is returned once.
+   * Returns one step of a scan over a hash-ordered tree: the elements from the cursor onwards, in
+   * whole leaves. An element that is present throughout the scan is returned exactly once.
    *
-   * @param cursor unsigned
-   * @param count how many elements are wanted, at least 1
+   * @param cursor the hash to start at, as an unsigned number
+   * @param count the desired number of elements, at least 1
    */
   Slice<T> scan(long cursor, long count) {
     PageStore store = tree.store;
@@ -83,7 +87,8 @@ final class TreeReader<T> {
           if (index == 0) {
             last[0] = rank;
             for (int i = 0; i < leaf.count(); i++) {
-              // The first leaf begins before the cursor if it has inherited a neighbour's hashes.
+              // The first leaf begins before the cursor if it has taken over the hash range of a
+              // removed sibling.
               if (rank > from
                   || store.hash(leaf.data(), leaf.keyStart(i), leaf.keyEnd(i)) >= cursor) {
                 items.add(reader.read(leaf, i));
@@ -97,7 +102,10 @@ final class TreeReader<T> {
         store.incomplete() ? 0 : tree.at(last[0], PagePrefetch.NONE).nextHash(), items);
   }
 
-  /** The bytes of the leaves that lie wholly in the range. It reads no leaf. */
+  /**
+   * Returns the total size of the leaves that are entirely within the range, without reading any
+   * leaf.
+   */
   private long bytesWithin(Page page, long from, long to) {
     long bytes = 0;
     long start = 0;

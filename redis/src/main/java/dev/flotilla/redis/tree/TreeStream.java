@@ -9,17 +9,23 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A stream: payloads by id, a small header, and its consumer groups. */
+/**
+ * A Redis stream, stored as a counted B+tree of payloads keyed by entry ID, with a small metadata
+ * header and its consumer groups.
+ */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
-  /** The most entries in one of the blocks that trimming with {@code ~} removes. */
+  /**
+   * The maximum number of entries in a block: the equivalent of a Redis stream node, and the unit
+   * of approximate ({@code ~}) trimming.
+   */
   public static final int BLOCK_ENTRIES = 100;
 
-  /** Both numbers are unsigned. */
+  /** A stream entry ID. Both components are unsigned. */
   public record Id(long millis, long sequence) implements Comparable<Id> {
     public static final Id MIN = new Id(0, 0);
     public static final Id MAX = new Id(-1, -1);
 
-    /** The next higher id, of any but the highest. */
+    /** Returns the next greater ID. Must not be called on {@link #MAX}. */
     public Id next() {
       return sequence == -1 ? new Id(millis + 1, 0) : new Id(millis, sequence + 1);
     }
@@ -38,9 +44,9 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   public record Item(Id id, ByteString payload) {
     /**
-     * The payload as fields, each followed by its value.
+     * Decodes the payload into alternating field names and values.
      *
-     * @throws CommandError if it is anything else
+     * @throws CommandError if the payload is malformed
      */
     public List<ByteString> fields() {
       List<ByteString> fields;
@@ -68,7 +74,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return new TreeStream(PageStore.open(view, key, KeyType.STREAM, PageSizes.STANDARD));
   }
 
-  /** Empty in a new stream. */
+  /** Returns the encoded metadata header, which is empty for a new stream. */
   public ByteString header() {
     return store.root.header;
   }
@@ -78,9 +84,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     store.markRootChanged();
   }
 
-  /**
-   * @param id above all others
-   */
+  /** Appends an entry, whose ID must be greater than all existing ones. */
   public void append(Id id, ByteString payload) {
     byte[] key = key(id);
     tree.put(tree.find(key), key, payload);
@@ -93,7 +97,10 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return groups;
   }
 
-  /** Saves the changes, and with them removes some of what destroyed groups have left. */
+  /**
+   * Saves any changes, and in the same write removes some of the leftover data of destroyed
+   * consumer groups.
+   */
   public void tidyAndSave() {
     if (store.hasChanged() && store.root.hasFurtherTrees()) {
       groups().tidy();
@@ -112,14 +119,17 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   /**
-   * The bytes of the leaves that {@link #get} has asked for, whether or not they are read yet. So a
-   * command can stop before it asks for too much.
+   * Returns the total size of the leaves that {@link #get} has requested, whether or not they are
+   * loaded yet, so that a command can stop before it requests too much.
    */
   public long lookedUpBytes() {
     return lookedUpBytes;
   }
 
-  /** Up to so many entries above an id. They end with the leaf that passes the bytes. */
+  /**
+   * Returns up to {@code count} entries after an ID, stopping after the leaf with which {@code
+   * bytes} is reached.
+   */
   public List<Item> after(Id id, int count, long bytes) {
     long from = countBelow(id, true);
     List<Item> items = new ArrayList<>();
@@ -143,15 +153,16 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   /**
-   * The rank of the first entry in the {@linkplain StreamBlocks block} that has this one.
+   * Returns the rank of the first entry of the {@linkplain StreamBlocks block} that contains the
+   * entry at {@code rank}.
    *
-   * @param entriesAdded in the stream's life
+   * @param entriesAdded the number of entries ever added to the stream
    */
   public long startOfBlock(long rank, long entriesAdded) {
     return StreamBlocks.startOfBlock(tree, rank, entriesAdded - size());
   }
 
-  /** Reads only the leaves at the ends of the range. */
+  /** Removes a range of ranks, without reading the leaves that are entirely inside it. */
   public void removeRange(long from, long to) {
     cut(from, to);
   }
@@ -172,7 +183,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return new Item(id(leaf, index, 0), leaf.value(index));
   }
 
-  /** The id that begins at this offset of an entry's key. */
+  /** Decodes the ID at the given offset of a leaf entry's key. */
   static Id id(Page leaf, int index, int offset) {
     return new Id(
         leaf.keyNumber(index, offset, Long.BYTES),

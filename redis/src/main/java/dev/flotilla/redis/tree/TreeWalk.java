@@ -6,24 +6,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over a range of ranks. From the first page that is missing it visits nothing more, and
- * only notes the pages that follow.
+ * One in-order traversal of a range of ranks in a counted B+tree whose pages are loaded on demand.
+ * After the first unloaded page, the traversal visits no more entries and only requests the
+ * following pages, so that they are all available when the command is rerun.
  */
 final class TreeWalk {
-  /** A search first reads this many pages ahead, and then three times what it has passed. */
+  /**
+   * The initial read-ahead of a search, in pages. Later read-ahead is {@link #WINDOW_GROWTH} times
+   * the bytes already scanned.
+   */
   private static final int FIRST_WINDOW_PAGES = 16;
 
   private static final int WINDOW_GROWTH = 3;
 
-  /** A large job waits for the pages of a longer range as it goes, instead of collecting them. */
+  /**
+   * The range size above which a command that runs with raised limits ({@code JobLimits.isLarge})
+   * <i>streams</i> pages: it waits for them as it proceeds, instead of collecting them all in
+   * memory.
+   */
   private static final long MIN_STREAMED_BYTES = 2 << 20;
 
   @FunctionalInterface
   interface EntryVisitor {
-    /** False ends the walk. */
+    /** Visits an entry, and returns false to end the traversal. */
     boolean visit(long rank, Page leaf, int index);
 
-    /** For an element that the walk {@linkplain #passingOver does not read}. False ends it. */
+    /**
+     * Called instead of {@link #visit} for an element that is {@linkplain #passingOver skipped}.
+     * Returns false to end the traversal.
+     */
     default boolean passOver() {
       return true;
     }
@@ -37,11 +48,12 @@ final class TreeWalk {
   private boolean mayEndEarly;
   private PagePrefetch ahead = PagePrefetch.NONE;
 
-  /** The walk ends with the leaf in which it has passed this many bytes. */
+  /** The byte limit. The traversal ends after the leaf with which it is reached. */
   private long maxBytes = Long.MAX_VALUE;
 
   /**
-   * For the leaves of a search, which would otherwise spend most of its time on allocating them.
+   * A reusable buffer for the leaves of a search, which would otherwise spend most of its time
+   * allocating.
    */
   private byte[] buffer = PageBytes.NONE;
 
@@ -50,7 +62,10 @@ final class TreeWalk {
   private boolean missed;
   private boolean streams;
 
-  /** The page of height 2 that a streaming walk is in, and the child that it has reached there. */
+  /**
+   * The current page of height 2 while streaming. {@link #parentIndex} is the index of its current
+   * child.
+   */
   private @Nullable Page grandparent;
 
   private int parentIndex;
@@ -62,13 +77,16 @@ final class TreeWalk {
     this.visitor = visitor;
   }
 
-  /** Leaves out the elements that have more bytes. Each is alone in its leaf. */
+  /**
+   * Skips elements larger than {@code elementBytes} without reading them. Each such element is
+   * alone in its leaf.
+   */
   TreeWalk passingOver(long elementBytes) {
     maxElementBytes = elementBytes;
     return this;
   }
 
-  /** For a visitor that takes the whole range. */
+  /** Traverses the whole range. */
   void all(PagePrefetch neighbours) {
     ahead = neighbours;
     run();
@@ -84,7 +102,10 @@ final class TreeWalk {
     upTo(bytes);
   }
 
-  /** For a visitor that may soon find what it looks for, and that keeps no leaf. */
+  /**
+   * Traverses the range with growing read-ahead, for a visitor that may stop early. The visitor
+   * must not retain a leaf.
+   */
   void search(boolean descending) {
     backwards = descending;
     mayEndEarly = true;
@@ -104,7 +125,7 @@ final class TreeWalk {
                       (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
                   > MIN_STREAMED_BYTES;
       if (streams && tree.store.incomplete()) {
-        return; // the run is discarded, and the ranks may be estimates
+        return; // the ranks may be estimates, and the command will be rerun
       }
       walk(tree.top(), 0);
     }
@@ -155,7 +176,10 @@ final class TreeWalk {
     tree.store.stream(page, index, () -> window(page, index));
   }
 
-  /** A child and the pages after it. Leaves go on below the next parents, to fill one answer. */
+  /**
+   * Returns the numbers of a child page and the pages after it. For leaves, the list continues into
+   * the following parents, to fill one read response.
+   */
   private List<Long> window(Page parent, int index) {
     List<Long> numbers = new ArrayList<>();
     long bytes = addChildren(parent, index, numbers);

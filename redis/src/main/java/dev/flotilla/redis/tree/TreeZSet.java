@@ -7,9 +7,15 @@ import dev.flotilla.redis.view.KeyView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A sorted set: one tree finds a member's score, and one orders the members. No score is NaN. */
+/**
+ * A Redis sorted set, stored in two B+trees: one maps members to scores, and the other orders the
+ * members by score. No score is NaN.
+ */
 public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
-  /** How many further members' pages a pop has read when it lacks one. */
+  /**
+   * The number of additional members whose pages are prefetched when a pop needs a page that is not
+   * loaded.
+   */
   private static final int POP_AHEAD = 64;
 
   private static final ByteString NEGATIVE_ZERO = ByteString.copyFrom(new byte[] {1});
@@ -27,7 +33,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     return new TreeZSet(PageStore.open(view, key, KeyType.ZSET, PageSizes.STANDARD));
   }
 
-  /** An empty collection that replaces the key, with its expiry, when it is saved. */
+  /** Returns an empty sorted set that, when saved, replaces the key and clears its TTL. */
   public static TreeZSet replacing(KeyView view, ByteString key) {
     return new TreeZSet(PageStore.replacing(view, key, KeyType.ZSET));
   }
@@ -36,7 +42,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     return members.find(member.toByteArray()).read(TreeZSet::storedScore);
   }
 
-  /** Returns the score before, or null if the member is new. */
+  /** Sets a member's score, and returns the previous score, or null if the member is new. */
   public @Nullable Double put(ByteString member, double score) {
     byte[] name = member.toByteArray();
     TreePath path = members.find(name);
@@ -63,7 +69,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     return members.remove(path);
   }
 
-  /** -1 if the member is absent. */
+  /** Returns a member's rank, or -1 if it is absent. */
   public long rank(ByteString member) {
     Double score = score(member);
     return score == null ? -1 : tree.find(key(score, member)).rank();
@@ -76,7 +82,10 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     return tree.find(PageBytes.ofFixed(Long.BYTES, sortable(score) + (orEqual ? 1 : 0))).rank();
   }
 
-  /** Counts among the members with the lowest score, which for a range by name should be all. */
+  /**
+   * Counts the members that sort lexicographically before the given one, among those with the
+   * lowest score. For a lexicographic range, all members are expected to have that score.
+   */
   public long countBelow(ByteString member, boolean orEqual) {
     Scored first = tree.at(0, PagePrefetch.NONE).read(TreeZSet::scored);
     if (first == null) {
@@ -104,12 +113,14 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   }
 
   /**
-   * @param cursor 0, or that of the step before
-   * @param count a hint, at least 1
+   * Returns one step of a scan.
+   *
+   * @param cursor 0 to start, or the cursor returned by the previous step
+   * @param count a hint for the number of members, at least 1
    */
   public Slice<Scored> scan(long cursor, long count) {
     if (members.top().isLeaf() && cursor == 0) {
-      // Redis returns a small set in its order.
+      // Redis returns a small sorted set in score order.
       return new Slice<>(0, all());
     }
     return new TreeReader<>(members, (leaf, i) -> new Scored(leaf.key(i), storedScore(leaf, i)))
@@ -132,7 +143,10 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     tree.removeRange(from, to);
   }
 
-  /** The members that the next pops take lie all over the other tree. */
+  /**
+   * Prefetches the pages for the next pops, whose members are scattered across the hash-ordered
+   * member tree.
+   */
   private void readAheadOfPop(long from, long to) {
     List<Scored> next = List.of();
     if (from == 0) {

@@ -1,39 +1,42 @@
 /**
- * Redis's collections, stored as B+trees with counts. The root is the key's value, and every other
- * page is a part of the key.
+ * Counted B+trees (order-statistic trees), which store Redis's collections. The root is the key's
+ * value, and every other page is a <i>part</i>: a numbered sub-record of the key. Unlike in a
+ * textbook B+tree, pages are never merged: oversized pages are split, empty ones are removed, and a
+ * root with a single child is replaced by that child.
  *
- * <p>A command opens a {@link dev.flotilla.redis.tree.StoredCollection}, works on its own copies of
- * the pages, and saves it. Nothing here waits for a page. An operation that lacks one notes it in
- * the view, which discards the run, and answers as if the elements were absent. So one round finds
- * all missing pages of a level, and the rounds grow with the depth of the tree.
- *
- * <p>Pages that outgrow their size are split, empty ones are removed, and none are merged. A root
- * with one child takes that child's place.
+ * <p>A command opens a {@link dev.flotilla.redis.tree.StoredCollection}, works on private copies of
+ * the pages, and saves it. Operations do not block on a page. An operation that needs an unloaded
+ * page requests it from the command's {@code KeyView}, and behaves as if the page's elements were
+ * absent. That run of the command is discarded, and repeated after the pages have been fetched. One
+ * run therefore finds all missing pages of one tree level, and the number of round trips grows with
+ * the depth of the tree.
  *
  * <h2>Format 1</h2>
  *
- * Lengths and the fields marked with * are unsigned varints. Other numbers are big-endian.
+ * Lengths and the fields marked with * are unsigned varints. Other numbers are big-endian, with
+ * their size in bytes in parentheses.
  *
  * <pre>
- * root    = 0x01  length header  length seed  numbers  tree...  [given* tree...]
- * numbers = next*  last*  ranges*  (first* count*)...    the part numbers that are not in use
- * tree    = height(1)  length entry...             a leaf has the height 0
- * part    = 0x01  stamp(8)  height(1)  entry...
- * entry   = length key  length value
+ * root     = 0x01  length header  length seed  freelist  tree...  [last-number* tree...]
+ * freelist = next*  last*  ranges*  (first* count*)...    the part numbers that are not in use
+ * tree     = height(1)  length entry...             a leaf has the height 0
+ * part     = 0x01  stamp(8)  height(1)  entry...
+ * entry    = length key  length value
  * </pre>
  *
- * All numbers from {@code next} on are free, and {@code last} is the one that was last given out.
- * {@link dev.flotilla.redis.view.KeyType} gives a type's trees, and the length of its header. The
- * seed has 8 bytes, or none until a hash is first needed.
+ * All part numbers from {@code next} upwards are free, and {@code last} is the most recently
+ * allocated one. {@link dev.flotilla.redis.view.KeyType} defines each type's trees and the length
+ * of its header. The hash seed has 8 bytes, and is empty until a hash is first computed.
  *
- * <p>An entry of an inner page names a child. Its value is {@code number(6) elements(5) bytes(6)
- * stamp(8)}, where the bytes are those of all leaves below. The child repeats the stamp, which is
- * random and changes with each write. The entry's key separates the child from those before it, and
- * means nothing in a page's first entry. A page has neither a count nor offsets, so a change
- * touches only the stamp and its own entry.
+ * <p>An entry of an inner page points to a child. Its value is {@code number(6) elements(5)
+ * bytes(6) stamp(8)}, where {@code bytes} is the total size of the subtree's leaves. The
+ * <i>stamp</i> is a random version tag that changes with each write, and is also stored in the
+ * child. The entry's key separates the child from the preceding ones, and is ignored in a page's
+ * first entry. A page stores neither an entry count nor offsets, so a change modifies only the
+ * stamp and the affected entry.
  *
  * <table>
- *   <caption>The entries of leaves</caption>
+ *   <caption>Leaf entries</caption>
  *   <tr><th>tree<th>key<th>value<th>order
  *   <tr><td>list<td>none<td>element<td>position
  *   <tr><td>hash<td>field<td>value<td>hash
@@ -43,71 +46,75 @@
  *   <tr><td>stream<td>milliseconds(8) sequence(8)<td>(length field  length value)...<td>key
  * </table>
  *
- * <p>The hash is the upper 53 bits of the key's XXH3-64 with the seed, and a separator is such a
- * hash in 7 bytes. Within a leaf the entries stay in the order of insertion.
+ * <p>Hash order uses the upper 53 bits of the key's seeded XXH3-64, and a separator is such a hash
+ * in 7 bytes. Within a leaf, the entries stay in insertion order.
  *
- * <p>Keys compare as unsigned bytes. For that a score has its sign bit flipped, or all bits if it
- * is negative. A separator is the shortest prefix that tells two neighbours apart, but has at most
- * 128 bytes. A key that begins with a separator of that length is compared with the child's first
- * element instead.
+ * <p>Key order compares unsigned bytes. To sort correctly, a score has its sign bit flipped, or all
+ * its bits if it is negative. A separator is the shortest prefix that distinguishes two adjacent
+ * keys, truncated to 128 bytes. A key that begins with a separator of that maximum length is
+ * compared with the child's first element instead.
  *
  * <h2>Consumer groups</h2>
  *
- * From level 6 on, a stream with groups has six further trees, all by key. {@code given} is the
- * last number that a group or a consumer has got; such numbers have 5 bytes. When all six are empty
- * they are left out, and 0.4.0 reads the stream again.
+ * From feature level 6 (the feature level is the cluster-wide version that enables new formats), a
+ * stream with consumer groups has six auxiliary trees, all in key order. Groups and consumers are
+ * identified by 5-byte numbers, and {@code last-number} is the last one assigned. When all six
+ * trees are empty they are omitted, so that release 0.4.0 can read the stream again.
  *
  * <table>
- *   <caption>The entries of their leaves</caption>
+ *   <caption>Leaf entries of the consumer group trees</caption>
  *   <tr><th>tree<th>key<th>value
  *   <tr><td>groups<td>name<td>group last-id(16) entries-read(8)
  *   <tr><td>consumers<td>group name<td>consumer seen(8) active(8)
  *   <tr><td>names<td>group consumer<td>name
  *   <tr><td>pending<td>group id(16)<td>consumer delivered(8) deliveries(1 to 8)
  *   <tr><td>owned<td>group consumer id(16)<td>none
- *   <tr><td>destroyed<td>group, if the four trees above still have some of it<td>none
+ *   <tr><td>destroyed<td>group, while the four preceding trees still have entries for it<td>none
  * </table>
  *
- * <h2>Fields that expire</h2>
+ * <h2>Expiring hash fields</h2>
  *
- * From level 7 on, a hash keeps its fields with a deadline in two further trees, and not in its
- * first one. Its root then follows a {@link dev.flotilla.proto.expiry.FieldExpiry}, and {@code
- * given} is 0. When both trees are empty, they and that header are left out, and 0.5.0 reads the
- * hash again.
+ * From feature level 7, a hash keeps the fields that have a deadline (expiration time) in two
+ * auxiliary trees instead of its first tree. Its root is then preceded by a {@link
+ * dev.flotilla.proto.expiry.FieldExpiry} header, and {@code last-number} is 0. When both trees are
+ * empty, they and that header are omitted, so that release 0.5.0 can read the hash again.
  *
  * <table>
- *   <caption>The entries of their leaves</caption>
+ *   <caption>Leaf entries of the trees of expiring fields</caption>
  *   <tr><th>tree<th>key<th>value<th>order
  *   <tr><td>by name<td>field<td>value deadline(8)<td>hash
  *   <tr><td>by deadline<td>deadline(8) field<td>none<td>key
  * </table>
  *
- * <p>A deadline is stored less the header's shift, and with its sign bit flipped.
+ * <p>A deadline is stored minus the header's {@code shift} (the offset that restores from backups
+ * have added to all deadlines), and with its sign bit flipped.
  *
- * <h2>Later forms</h2>
+ * <h2>Changing the format</h2>
  *
- * {@link dev.flotilla.proto.size.KeyBytes} reads roots too, for the nodes' counts of bytes.
+ * {@link dev.flotilla.proto.size.KeyBytes} also parses roots, for the nodes' size accounting.
  *
- * <p>Whatever the format above does not describe is refused with an error, and the command changes
- * nothing: another first byte, further bytes anywhere, and a type that is not known. The root is
- * checked by every command that opens the collection, a page when it is read, and an element's
- * content when it is returned. Such a key can still be listed, given an expiry, deleted and
- * replaced.
+ * <p>Anything that this format does not describe is rejected with an error, and the command changes
+ * nothing. That includes a different first byte, extra bytes anywhere, and an unknown type. The
+ * root is validated by every command that opens the collection, a page when it is read, and an
+ * element's content when it is returned. An unreadable key can still be listed, given an expiry,
+ * deleted and replaced.
  *
- * <p>A balancer of 0.4.0 checks less, and may run beside later ones. It is <b>sure to refuse</b>
- * only these two forms, in every command, view and export that opens the collection:
+ * <p>A balancer of release 0.4.0 validates less, and may run alongside newer ones. It is
+ * <b>guaranteed to reject</b> only these two extensions, in every command, view and export that
+ * opens the collection:
  *
  * <ul>
  *   <li>a root whose first byte is not 0x01;
- *   <li>a root with bytes after the last tree that 0.4.0 knows for the type, such as a further
+ *   <li>a root with bytes after the last tree that 0.4.0 knows for the type, such as an auxiliary
  *       tree.
  * </ul>
  *
- * New content must come with one of them, and with a level. The other forms are not safe. 0.4.0
- * ignores a header's bytes beyond the 40th, and its next write drops them. It takes a header in any
- * type, a seed of any length, and entries with further bytes. It refuses a part with another first
- * byte only if it reads that part, which a trim does not. And a type that it does not know fails
- * all commands of the batch, also those of other clients, and even DEL.
+ * New content must use one of these extensions, and require a feature level. Other extensions are
+ * unsafe. Release 0.4.0 ignores header bytes beyond the 40th, and drops them on its next write. It
+ * accepts a header in any type, a seed of any length, and entries with extra bytes. It rejects a
+ * part with a different first byte only if it reads that part, which trimming does not. And an
+ * unknown type fails all commands that are batched together, including those of other clients, and
+ * even DEL.
  */
 @NullMarked
 package dev.flotilla.redis.tree;

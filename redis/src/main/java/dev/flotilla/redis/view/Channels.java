@@ -3,24 +3,27 @@ package dev.flotilla.redis.view;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** The subscriptions at this balancer. Thread-safe. */
+/** A read-only view of this balancer's pub/sub subscriptions. Thread-safe. */
 public interface Channels {
-  /** The number of subscriptions that a message reaches, by name or by pattern. */
+  /**
+   * Returns the number of channel and pattern subscriptions that a message to this channel reaches.
+   */
   long receivers(ByteString channel);
 
   /**
-   * The number of subscriptions by this very name, with those last heard of from other balancers.
+   * Returns the number of subscriptions to exactly this channel, including those last reported by
+   * other balancers.
    */
   long subscribersEverywhere(ByteString channel, boolean isSharded);
 
-  /** The channels that have subscriptions by name. */
+  /** Returns the channels that have subscriptions, ignoring patterns. */
   List<ByteString> names();
 
-  /** The number of different patterns. */
+  /** Returns the number of distinct patterns that have subscriptions. */
   long patterns();
 
   long shardedSubscribers(ByteString channel);
 
-  /** The sharded channels that have subscriptions. */
+  /** Returns the sharded channels that have subscriptions. */
   List<ByteString> shardedNames();
 }

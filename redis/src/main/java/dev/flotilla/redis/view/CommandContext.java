@@ -7,152 +7,184 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A command's surroundings. It is also the view of the selected database. */
+/**
+ * The execution context of a Redis command, which is also the {@link KeyView} of the selected
+ * database. A command may be executed several times: a <i>run</i> that needs unloaded data or
+ * conflicts with another write is discarded and repeated. A <i>job</i> is the unit that commits
+ * atomically: a single command, a MULTI or a script.
+ */
 public interface CommandContext extends KeyView {
   int DATABASES = 16;
 
-  /** The number of the selected database. */
+  /** Returns the number of the selected database. */
   int database();
 
   /**
-   * Another database, as for COPY.
+   * Returns the view of another database, as needed by COPY.
    *
-   * @param number from 0 to 15
+   * @param number the database number, from 0 to 15
    */
   KeyView inDatabase(int number);
 
-  /** The keys of a database as a whole. */
+  /** Returns the operations that list, count or delete all keys of a database. */
   DatabaseKeys keyspace(int database);
 
   /** Selects a database for the rest of the MULTI or script. */
   void select(int database);
 
-  /** Tells the session the present revisions of these keys. */
+  /** Reports the current revisions of these keys to the connection's session, for WATCH. */
   void watch(List<ByteString> keys);
 
   /**
-   * The port's own keys, such as {@code scripts/SHA}, which are stored below {@code redis/}. They
-   * need no rights, and the commit checks only those that were read and then written.
+   * Returns the view of the internal keys, such as {@code scripts/SHA}, which are stored under the
+   * prefix {@code redis/}. Access needs no permissions, and the commit validates only the keys that
+   * were read and then written.
    */
   KeyView internal();
 
-  /** Gives the same numbers in each run of a command, so that it picks what it has asked for. */
+  /**
+   * Returns a generator that yields the same numbers in each run of a command, so that a rerun
+   * picks the elements whose data the previous run requested.
+   */
   RandomGenerator random();
 
-  /** The most bytes that a string or an element may have. */
+  /** Returns the maximum size of a string or a collection element. */
   int maxValueBytes();
 
   /**
-   * Whether something was not read yet, so that this run is discarded. Going on is useful as long
-   * as it finds further keys to read.
+   * Returns whether this run will be discarded because it needed data that is not loaded yet.
+   * Continuing is useful as long as that discovers more keys to load.
    */
   boolean isDiscarded();
 
   /**
-   * About {@link #now}, or a little later. It spares a batch on guesses its read, but no reply may
-   * show it.
+   * Returns an estimate of {@link #now} that may be slightly ahead. Unlike the exact time, it costs
+   * a run on speculatively cached data no read from the cluster, but it must not appear in a reply.
    */
   default long roughNow() {
     return now();
   }
 
-  /** The time of a key's own group, which decides when the key's fields expire. */
+  /**
+   * Returns the clock of the key's Raft group, which determines when the key's hash fields expire.
+   */
   long clockOf(ByteString key);
 
-  /** Whether {@link #clockOf} has reached a deadline. A distant deadline needs no read. */
+  /**
+   * Returns whether {@link #clockOf} has reached a deadline. A deadline far in the future needs no
+   * read from the cluster.
+   */
   boolean isDue(ByteString key, long deadlineMillis);
 
   /**
-   * Runs the write that expires fields of a key, before the command itself changes that key. Even a
-   * read may do so: the write needs no rights, and passes a full disk.
+   * Runs the write that expires a key's hash fields, before the command itself modifies that key.
+   * Even a read-only command may call this method: the write needs no permissions, and is allowed
+   * on a full disk.
    */
   void expireFields(ByteString key, Runnable write);
 
   /**
-   * For a command whose level depends on its arguments.
+   * Checks the feature level (the cluster-wide version that enables new formats), for a command
+   * whose required level depends on its arguments.
    *
-   * @throws CommandError that says what to run, if the cluster's level is lower
+   * @throws CommandError with upgrade instructions, if the cluster's feature level is lower
    */
   void requireLevel(int level, String subject);
 
-  /** The release of Redis that the port announces. */
+  /** Returns the Redis version that is reported to clients. */
   RedisRelease release();
 
   /**
-   * Runs a command for a script, which may also be SELECT; that lasts until the script ends.
-   * Errors, among them an unknown command, a wrong arity and a command that scripts may not use,
-   * are returned in Redis's words for scripts. A command that lacks a part returns an error too,
-   * and the run is discarded.
+   * Runs a command on behalf of a script. A SELECT stays in effect until the script ends. Errors
+   * are returned with the messages that Redis uses in scripts, including those for an unknown
+   * command, a wrong arity and a command that scripts may not use. A command that needs an unloaded
+   * page of a collection also returns an error, and the run is discarded.
    *
-   * @param readOnly refuses commands that write
-   * @throws RunAborted which the script must let pass
+   * @param readOnly whether to reject commands that write
+   * @throws RunAborted if the whole run must end; the script must not catch it
    */
   Reply call(List<ByteString> arguments, boolean readOnly);
 
-  /** Whether the caller has the rights for the keys that a command names; null if it is unknown. */
+  /**
+   * Returns whether the client has permission for the keys that a command names, or null if the
+   * command is unknown.
+   */
   @Nullable Boolean permits(List<ByteString> arguments);
 
   /**
-   * For a command whose effect on one of the port's own keys concerns all callers.
+   * Checks the write permission for an {@linkplain #internal internal} key, for a command whose
+   * change to it affects all clients.
    *
-   * @throws CommandError {@code NOPERM} unless the caller may write that key
+   * @throws CommandError {@code NOPERM} unless the client may write that key
    */
   void requireInternalWrite(ByteString key);
 
-  /** The same for a command that reveals such a key. */
+  /**
+   * Checks the read permission for an {@linkplain #internal internal} key, for a command that
+   * reveals its content.
+   */
   void requireInternalRead(ByteString key);
 
   /**
-   * Checks that the caller may flush. Call it before the command deletes anything.
+   * Checks that the client may flush. Must be called before the command deletes anything.
    *
-   * @throws CommandError {@code NOPERM} if a role of the caller is denied mass deletion
+   * @throws CommandError {@code NOPERM} if one of the client's roles is denied mass deletion
    */
   void requireMassDeletion(String command);
 
-  /** Logs a flush before this run commits. A run that is discarded logs nothing. */
+  /** Records a flush in the audit log before this run commits. A discarded run logs nothing. */
   void auditMassDeletion(String operation);
 
-  /** See {@link KeyRights#user}. */
+  /** Returns the client's user name, or an empty string if it has not authenticated. */
   String user();
 
-  /** Whether scripts must run without being stored, as on a full disk. */
+  /** Returns whether scripts must run without being stored, for example because a disk is full. */
   boolean storesNoScripts();
 
   /** Lets the running script add data although a disk is nearly full. */
   void allowOnFullDisk();
 
-  /** The bytes of values and parts that were handed out or written, as a measure of work. */
+  /**
+   * Returns the total size of the values and collection pages that were read or written, as a
+   * measure of work.
+   */
   long bytesTouched();
 
   /**
-   * Announces work that the bytes of the keys do not show, such as sorting. It counts like so many
-   * bytes, so a long command leaves the threads that short ones share.
+   * Accounts for work that {@link #bytesTouched} would not reflect, such as sorting, as an
+   * equivalent number of bytes. An expensive command is thereby moved off the threads that short
+   * commands share.
    */
   void charge(long bytes);
 
-  /** Whether a script that needs many steps or much memory must throw {@link NeedsMoreTime}. */
+  /**
+   * Returns whether a script that needs many steps or much memory must throw {@link NeedsMoreTime},
+   * to be restarted on a thread for long jobs.
+   */
   boolean mustBeBrief();
 
-  /** False in a MULTI or a script. */
+  /** Returns whether the command may block, which it may not in a MULTI or a script. */
   boolean mayBlock();
 
   boolean inScript();
 
-  /** Whether the command has blocked before. */
+  /** Returns whether the command is being rerun after it has blocked. */
   boolean isRetry();
 
   /**
-   * Says that a blocking command has found nothing. The handler returns the result. In a MULTI or a
-   * script that is {@code onTimeout}; otherwise the command runs again when a key changes.
+   * Reports that a blocking command has found nothing. The handler must return the result. In a
+   * MULTI or a script, the reply is {@code onTimeout}; otherwise the command blocks, and runs again
+   * when one of the keys changes.
    *
-   * @param timeoutMillis 0 = no limit
-   * @param again the arguments for later runs, which differ where XREAD has resolved {@code $}
+   * @param timeoutMillis the timeout, or 0 to wait indefinitely
+   * @param again the arguments for later runs, which differ from the original ones where XREAD has
+   *     resolved {@code $}
    */
   Reply block(List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again);
 
   /**
-   * Like {@link #block}, for a member of a consumer group. Those of one group take turns, and run
-   * again also when a key goes.
+   * Blocks like {@link #block}, on behalf of a member of a consumer group. The members of one group
+   * are served in order, and also run again when a key is deleted.
    */
   Reply blockInGroup(
       ByteString group,
@@ -162,23 +194,27 @@ public interface CommandContext extends KeyView {
       List<ByteString> again);
 
   /**
-   * Sends a message if this run commits.
+   * Publishes a message if this run commits.
    *
-   * @return the number of this balancer's subscribers that it will reach
+   * @return the number of this balancer's subscribers that the message will reach
    */
   long publish(ByteString channel, ByteString message, boolean isSharded);
 
-  /** Adds a keyspace notification for a key that the command changes, after that of its row. */
+  /**
+   * Adds a keyspace notification for a key that the command modifies, after the event that is
+   * declared for the command in the command table.
+   */
   void report(ByteString key, KeyEvent event);
 
   Channels channels();
 
-  /** Whether the caller has the right to read a channel. */
+  /** Returns whether the client has permission to read a channel. */
   boolean maySubscribe(ByteString channel);
 
   /**
-   * The size of the data that the job works on: its arguments, the keys that it has listed or used,
-   * and its writes. A loop over the same keys does not raise it. It takes linear time to compute.
+   * Returns the size of the data that the job works on: its arguments, the keys that it has listed
+   * or accessed, and its writes. Repeated access to the same keys does not increase the size.
+   * Computing it takes linear time.
    */
   long dataBytes();
 }

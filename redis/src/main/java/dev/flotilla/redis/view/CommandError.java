@@ -4,8 +4,8 @@ import dev.flotilla.redis.resp.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends a command with an error reply, and undoes what that command has written. A handler whose
- * writes must stay, such as a script's, returns its error instead.
+ * Fails a Redis command with an error reply, and rolls back that command's writes. A handler whose
+ * writes must be kept, such as a script's, returns its error instead of throwing.
  */
 public final class CommandError extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -14,7 +14,9 @@ public final class CommandError extends RuntimeException {
   private @Nullable LimitExceeded exceeded;
 
   /**
-   * @param text with its code, such as {@code ERR syntax error}
+   * Creates an error.
+   *
+   * @param text the message including its error code, such as {@code ERR syntax error}
    */
   public CommandError(String text) {
     super(text, null, false, false);
@@ -26,7 +28,10 @@ public final class CommandError extends RuntimeException {
     this.reply = reply;
   }
 
-  /** The error for a limit that, as in Redis, fails only one command of a MULTI or script. */
+  /**
+   * Returns the error for an exceeded limit that, as in Redis, fails only one command of a MULTI or
+   * script.
+   */
   public static CommandError exceeding(RedisLimit limit, String text) {
     CommandError error = new CommandError(text);
     error.exceeded = new LimitExceeded(limit, text);
@@ -37,7 +42,7 @@ public final class CommandError extends RuntimeException {
     return new CommandError("WRONGTYPE Operation against a key holding the wrong kind of value");
   }
 
-  /** For stored bytes that this release cannot read whole. */
+  /** Returns the error for stored data that this release cannot completely decode. */
   public static CommandError unreadable() {
     return new CommandError("ERR the collection is damaged, or a later release has written it");
   }

@@ -5,30 +5,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All keys of one database. A list shows the writes of its batch, but no commit checks it. Like a
- * key, a list that is not read yet seems empty, and the run is then discarded.
+ * Lists, counts or deletes all keys of one Redis database on behalf of a command. A listing
+ * reflects the uncommitted writes of earlier commands in the same batch, but is not validated at
+ * commit. A listing that is not loaded yet appears empty, and the command is rerun once it has been
+ * fetched.
  */
 public interface DatabaseKeys {
   /**
-   * @param cursor 0 = there are no further keys
+   * One page of a scan.
+   *
+   * @param cursor the cursor for the next page, or 0 if there are no more keys
    */
   record Page(long cursor, List<ByteString> names) {}
 
   /**
-   * @param type the name of the only type to list; null = all
-   * @param cursor of the previous page; 0 = begin at the first key
-   * @param limit how many keys to look at
+   * Returns the next page of the keys that match a glob pattern.
+   *
+   * @param type the name of the only type to list, or null for all types
+   * @param cursor the cursor of the previous page, or 0 to start at the first key
+   * @param limit the number of keys to examine
    */
   Page scan(ByteString pattern, @Nullable ByteString type, long cursor, int limit);
 
   List<ByteString> matching(ByteString pattern);
 
   /**
-   * The first keys with a prefix, in the order of their bytes. They are fewer than the limit only
-   * if there are no more.
+   * Returns the first {@code limit} keys with a prefix, in byte order. Fewer are returned only if
+   * there are no more.
    *
-   * @param from the least name to list
-   * @throws NotReadYet instead of seeming empty
+   * @param from the inclusive lower bound
+   * @throws NotReadYet if the listing is not loaded yet, instead of returning an empty list
    */
   List<ByteString> first(ByteString prefix, ByteString from, int limit);
 

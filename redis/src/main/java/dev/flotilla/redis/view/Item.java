@@ -6,31 +6,36 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key that is present.
+ * The type, value and expiration time of an existing Redis key.
  *
- * @param value a string, or the root of a collection
- * @param expiresAtMillis in the time of {@link KeyView#now}; 0 = never
+ * @param value a string, or the encoded B+tree root of a collection
+ * @param expiresAtMillis the expiration time on the clock of {@link KeyView#now}, or 0 if the key
+ *     does not expire
  */
 public record Item(KeyType type, ByteString value, long expiresAtMillis) {
   /**
-   * Creates the item of a key that a group has returned.
+   * Creates an item from a record that was read from the cluster.
    *
-   * @param endsAtMillis the group's time of expiry, which for a hash may be that of its last field
+   * @param endsAtMillis the record's effective expiration time, which for a hash may be that of its
+   *     last field
    */
   public static Item ofStored(ValueType type, ByteString value, long endsAtMillis) {
     return new Item(KeyType.of(type), value, FieldExpiry.keyExpiryOf(type, value, endsAtMillis));
   }
 
-  /** The header that a group stores for this item; null unless fields of it have deadlines. */
+  /**
+   * Returns the field expiry header as the cluster stores it, or null unless this is a hash with
+   * expiring fields.
+   */
   public @Nullable FieldExpiry fieldExpiry() {
     FieldExpiry fields = FieldExpiry.of(type.stored(), value);
     return fields == null ? null : fields.withKeyExpiry(expiresAtMillis);
   }
 
   /**
-   * The type, for a command whose answer depends on it.
+   * Returns the type, for a command whose reply depends on it.
    *
-   * @throws CommandError if it is {@link KeyType#UNKNOWN}
+   * @throws CommandError if the type is {@link KeyType#UNKNOWN}
    */
   public KeyType knownType() {
     return type.known();

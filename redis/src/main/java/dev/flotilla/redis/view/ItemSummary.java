@@ -1,9 +1,10 @@
 package dev.flotilla.redis.view;
 
 /**
- * What is known of a present key without its value.
+ * The metadata of an existing Redis key: an {@link Item} without its value.
  *
- * @param valueBytes the size of the {@link Item}'s value
- * @param expiresAtMillis in the time of {@link KeyView#now}; 0 = never
+ * @param valueBytes the size of the value
+ * @param expiresAtMillis the expiration time on the clock of {@link KeyView#now}, or 0 if the key
+ *     does not expire
  */
 public record ItemSummary(KeyType type, int valueBytes, long expiresAtMillis) {}

@@ -3,10 +3,10 @@ package dev.flotilla.redis.view;
 import dev.flotilla.proto.operation.TxnLimits;
 
 /**
- * How much one command, MULTI or script may hold in memory. A job starts with the {@link #ORDINARY}
- * limits, which let many jobs run at once. If it exceeds one, it runs again as a large transaction,
- * with limits that grow with the balancer's heap. The {@code require} methods throw {@link
- * LimitExceeded}.
+ * The memory limits of one job (a command, a MULTI or a script). A job starts with the {@link
+ * #ORDINARY} limits, which let many jobs run concurrently. If it exceeds one of them, it is rerun
+ * as a <i>large</i> job, which locks its keys and whose limits grow with the balancer's heap. The
+ * {@code require} methods throw {@link LimitExceeded}.
  */
 public interface JobLimits {
   long ORDINARY_ELEMENTS = 1_000_000;
@@ -19,7 +19,10 @@ public interface JobLimits {
     return false;
   }
 
-  /** Announces the elements that the running command returns, combines or sorts. */
+  /**
+   * Checks the number and total size of the elements that the running command returns, combines or
+   * sorts.
+   */
   default void requireElements(long elements, long bytes) {
     if (elements > ORDINARY_ELEMENTS) {
       throw exceeded(
@@ -31,25 +34,37 @@ public interface JobLimits {
     }
   }
 
-  /** Announces a collection that is to be written whole, before the work for it is done. */
+  /**
+   * Checks the size of a collection that will be written in full, before the work of building it is
+   * done.
+   */
   default void requireWritable(long bytes) {
     if (bytes > TxnLimits.MAX_BYTES) {
       throw exceeded("ERR the collection exceeds the limit of 4.5 MiB that one command writes");
     }
   }
 
-  /** Accounts for the pages that the running command copies; a negative size releases them. */
+  /**
+   * Accounts for the B+tree pages that the running command copies. A negative size releases them.
+   */
   default void requirePages(long moreBytes) {}
 
-  /** The memory that the running script may have now. Its commands change that. */
+  /**
+   * Returns the memory that the running script may currently use, which changes as the script calls
+   * commands.
+   */
   default long maxScriptBytes() {
     return ORDINARY_SCRIPT_BYTES;
   }
 
-  /** Reports the memory of the running script, before it calls a command. */
+  /** Reports the memory use of the running script, before it calls a command. */
   default void setScriptBytes(long bytes) {}
 
-  /** The exception for a job that needs more memory, given the error of an ordinary job. */
+  /**
+   * Returns the exception for a job that needs more memory.
+   *
+   * @param ordinaryError the error message to use under the ordinary limits
+   */
   default LimitExceeded exceeded(String ordinaryError) {
     return new LimitExceeded(RedisLimit.TRANSACTION_SIZE, ordinaryError);
   }

@@ -3,8 +3,8 @@ package dev.flotilla.redis.view;
 import java.util.Locale;
 
 /**
- * What a keyspace notification says has happened to a key. Balancers send each other the ordinals,
- * so a new event goes to the end.
+ * The event types of Redis keyspace notifications. Balancers exchange the ordinals, so new
+ * constants must be added at the end.
  */
 public enum KeyEvent {
   DEL('g'),
@@ -78,17 +78,20 @@ public enum KeyEvent {
     this.flag = flag;
   }
 
-  /** The letter of {@code notify-keyspace-events} that asks for it. */
+  /** Returns the letter that enables this event in {@code notify-keyspace-events}. */
   public char flag() {
     return flag;
   }
 
-  /** As Redis spells it. */
+  /** Returns the event's name in Redis. */
   public String text() {
     return name().toLowerCase(Locale.ROOT).replace("xgroup_", "xgroup-");
   }
 
-  /** Whether it takes elements out of its key, and so happens also to one that is then gone. */
+  /**
+   * Returns whether the event removes elements, and so also applies to a key that is deleted as a
+   * result.
+   */
   public boolean takesElements() {
     return switch (this) {
       case LPOP, RPOP, LREM, LTRIM, HDEL, SREM, SPOP -> true;

@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
-/** What a caller may do. Keys have their prefix, such as {@code redis/0/}. Immutable. */
+/**
+ * A Redis client's permissions on keys, with hooks for the audit log. Keys include their database
+ * prefix, such as {@code redis/0/}. Immutable.
+ */
 public interface KeyRights {
   KeyRights ALL =
       new KeyRights() {
@@ -29,30 +32,42 @@ public interface KeyRights {
         }
       };
 
-  /** The caller's name, for the limits that hold for each user. Empty if it has not logged in. */
+  /**
+   * Returns the user name, for per-user limits, or an empty string if the client has not
+   * authenticated.
+   */
   default String user() {
     return "";
   }
 
-  /** Whether the audit log wants the keys that the caller writes, or else those that it reads. */
+  /**
+   * Returns whether the audit log records this client's writes (if {@code write} is true) or reads
+   * (if false).
+   */
   default boolean isAudited(boolean write) {
     return false;
   }
 
   /**
-   * Logs keys that a command has used without naming them. Returns false if the audit log cannot be
-   * written, in which case the command must not take effect.
+   * Logs the keys that a command has accessed without declaring them in its arguments. Returns
+   * false if the audit log cannot be written, in which case the command must not take effect.
    */
   default boolean audit(String command, List<ByteString> keys) {
     return true;
   }
 
-  /** Returns whether the caller may flush the databases and libraries that it may write. */
+  /**
+   * Returns whether the client may flush the databases and function libraries for which it has
+   * write permission.
+   */
   default boolean mayMassDelete() {
     return true;
   }
 
-  /** Logs a flush before it takes effect. Returns false as {@link #audit} does. */
+  /**
+   * Logs a flush before it takes effect. Returns false if the audit log cannot be written, in which
+   * case the flush must not take effect.
+   */
   default boolean auditMassDeletion(String operation) {
     return true;
   }

@@ -12,9 +12,10 @@ import dev.flotilla.redis.view.TreeForm.Order;
 import java.util.List;
 
 /**
- * What a key holds. Each constant is the one description of its type: its stored number, whom a
- * write wakes, the elements of its export, the bytes of its header, and its trees. Storage, waiting
- * and export follow from it, so only a type's own family names a collection's constant.
+ * The Redis data types. Each constant fully describes its type: the stored type code, the blocked
+ * commands that a write wakes, the kind of elements in an export, the size of the metadata header,
+ * and the B+trees. Storage, blocking and export are driven by this description, so only the code
+ * for a specific collection type refers to its constant.
  */
 public enum KeyType {
   STRING(ValueType.VALUE_TYPE_STRING, Wakes.NOBODY, Elements.VALUES, 0),
@@ -50,19 +51,22 @@ public enum KeyType {
       5 * Long.BYTES,
       new TreeForm(Order.KEY, exactly(2 * Long.BYTES), ANY)),
 
-  /** A later release's. The key is listed, expires and can be replaced, but it cannot be read. */
+  /**
+   * A type written by a later release. Such a key can be listed, expired and replaced, but not
+   * read.
+   */
   UNKNOWN(ValueType.UNRECOGNIZED, Wakes.NOBODY, Elements.VALUES, 0);
 
-  /** The blocked commands that a write concerns. */
+  /** The kind of blocked commands that a write to the type wakes. */
   public enum Wakes {
     NOBODY,
-    /** They remove what they find, so they take turns. */
+    /** Commands that remove what they find, such as BLPOP, and are therefore woken in order. */
     TAKERS,
-    /** They take nothing away, so all run. */
+    /** Commands that remove nothing, such as XREAD, and are therefore all woken. */
     READERS
   }
 
-  /** What an export has. */
+  /** The kind of elements in an export of the type. */
   public enum Elements {
     VALUES,
     FIELDS,
@@ -72,7 +76,10 @@ public enum KeyType {
 
   private static final List<KeyType> ALL = List.of(values());
 
-  /** Groups, consumers, their names, pending entries, their owners, and destroyed groups. */
+  /**
+   * A stream's auxiliary trees: consumer groups, consumers, consumer names, pending entries by ID,
+   * pending entries by consumer, and destroyed groups.
+   */
   private static final List<TreeForm> OF_GROUPS =
       List.of(
           new TreeForm(Order.KEY, ANY, exactly(29)),
@@ -82,7 +89,7 @@ public enum KeyType {
           new TreeForm(Order.KEY, exactly(26), NONE),
           new TreeForm(Order.KEY, exactly(5), NONE));
 
-  /** A hash's fields with a deadline, and their names in the order of the deadlines. */
+  /** A hash's auxiliary trees: the expiring fields by name, and their names by expiration time. */
   private static final List<TreeForm> OF_DEADLINES =
       List.of(
           new TreeForm(Order.HASH, ANY, atLeast(Long.BYTES)),
@@ -94,7 +101,7 @@ public enum KeyType {
   private final Elements elements;
   private final int headerBytes;
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of makes it.
+  @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
   private final List<TreeForm> trees;
 
   KeyType(ValueType stored, Wakes wakes, Elements elements, int headerBytes, TreeForm... trees) {
@@ -115,15 +122,15 @@ public enum KeyType {
     return UNKNOWN;
   }
 
-  /** The types that are stored as trees. */
+  /** Returns the types that are stored as B+trees. */
   public static List<KeyType> collections() {
     return ALL.stream().filter(type -> !type.trees.isEmpty()).toList();
   }
 
   /**
-   * This type, for a command whose answer depends on it.
+   * Returns this type, for a command whose reply depends on it.
    *
-   * @throws CommandError if it is {@link #UNKNOWN}
+   * @throws CommandError if the type is {@link #UNKNOWN}
    */
   public KeyType known() {
     if (this == UNKNOWN) {
@@ -136,7 +143,7 @@ public enum KeyType {
     return stored;
   }
 
-  /** As TYPE answers it. */
+  /** Returns the name that the TYPE command reports. */
   public String redisName() {
     return redisName;
   }
@@ -153,22 +160,34 @@ public enum KeyType {
     return headerBytes;
   }
 
-  /** Whether it remembers something beyond its elements, so that its key stays without any. */
+  /**
+   * Returns whether the type stores metadata besides its elements, in which case an empty
+   * collection keeps its key.
+   */
   public boolean hasHeader() {
     return headerBytes > 0;
   }
 
-  /** Whether its elements lie all over a tree, in whatever order they come. */
+  /**
+   * Returns whether the first tree is ordered by hash, so that insertions are scattered across it
+   * whatever their order.
+   */
   public boolean isByHash() {
     return !trees.isEmpty() && trees.getFirst().order() == Order.HASH;
   }
 
-  /** In the order in which a root has them. The first has every element without a deadline. */
+  /**
+   * Returns the type's main trees, in stored order. The first contains every element that has no
+   * expiration time.
+   */
   public List<TreeForm> trees() {
     return trees;
   }
 
-  /** The optional trees, which a root stores after {@link #trees} unless all of them are empty. */
+  /**
+   * Returns the optional auxiliary trees, which are stored after the {@link #trees} unless all of
+   * them are empty.
+   */
   public List<TreeForm> furtherTrees() {
     return switch (this) {
       case STREAM -> OF_GROUPS;
@@ -178,7 +197,9 @@ public enum KeyType {
   }
 
   /**
-   * @param slot counts the trees, and then the further trees
+   * Returns the schema of one tree.
+   *
+   * @param slot an index into the main trees followed by the auxiliary trees
    */
   public TreeForm tree(int slot) {
     return slot < trees.size() ? trees.get(slot) : furtherTrees().get(slot - trees.size());

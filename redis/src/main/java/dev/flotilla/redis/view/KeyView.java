@@ -6,18 +6,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of one database, with the writes of all earlier commands of the batch. Keys are named as
- * the client names them. Every method may throw {@link CommandError} if the caller lacks the right,
- * and {@link LimitExceeded}.
+ * A command's transactional view of one Redis database, which includes the uncommitted writes of
+ * all earlier commands in the same batch. Keys have no database prefix. Every method may throw
+ * {@link LimitExceeded}, or {@link CommandError} if the client lacks permission.
+ *
+ * <p>Data is loaded on demand: a <i>run</i> (execution) of a command that needs unloaded data is
+ * discarded and repeated. A <i>part</i> is a numbered sub-record of a key, such as a page of a
+ * collection's B+tree, and a <i>stamp</i> is a page's random version tag. A <i>large job</i> is a
+ * command, MULTI or script that has exceeded the ordinary {@link JobLimits}.
  */
 public interface KeyView {
   /**
-   * Null if the key is absent. A key that is not read yet seems absent too; the run is then
-   * discarded, and repeated once all such keys have been read.
+   * Returns a key's item, or null if the key is absent. A key that is not loaded yet also appears
+   * absent; the run is then discarded, and repeated once all such keys have been loaded.
    */
   @Nullable Item get(ByteString key);
 
   /**
+   * Returns a key's item like {@link #get(ByteString)}, and checks its type.
+   *
    * @throws CommandError {@code WRONGTYPE} if the key has another type
    */
   default @Nullable Item get(ByteString key, KeyType type) {
@@ -28,7 +35,7 @@ public interface KeyView {
     return item;
   }
 
-  /** Like {@link #get}, for a command that does not need the value, which may be large. */
+  /** Returns a key's metadata like {@link #get}, but without the value, which may be large. */
   default @Nullable ItemSummary peek(ByteString key) {
     Item item = get(key);
     return item == null
@@ -37,9 +44,11 @@ public interface KeyView {
   }
 
   /**
-   * Creates the key or replaces it, with all its parts. It needs no read.
+   * Creates or replaces a key, discarding all its old parts. This is a blind write, which needs no
+   * read.
    *
-   * @param expiresAtMillis 0 = never; any other time up to {@link #now} deletes the key
+   * @param expiresAtMillis the expiration time, or 0 for none; any other time up to {@link #now}
+   *     deletes the key
    */
   void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis);
 
@@ -51,53 +60,62 @@ public interface KeyView {
   void update(ByteString key, KeyType type, ByteString value);
 
   /**
-   * Does nothing to an absent key.
+   * Sets a key's expiration time. Does nothing if the key is absent.
    *
-   * @param expiresAtMillis 0 = never; any other time up to {@link #now} deletes the key
+   * @param expiresAtMillis the expiration time, or 0 for none; any other time up to {@link #now}
+   *     deletes the key
    */
   void expire(ByteString key, long expiresAtMillis);
 
-  /** Removes the key with its parts, and tells whether it was present. */
+  /** Deletes a key with its parts, and returns whether it existed. */
   boolean delete(ByteString key);
 
   /**
-   * A part of a key.
+   * Returns a part of a key.
    *
-   * @param number 1 or more
-   * @return empty if there is no such part. Null if it is not read yet: ask for the other parts
-   *     that are needed, and then throw {@link NotReadYet#INSTANCE}.
+   * @param number the part number, at least 1
+   * @return the part, which is empty if it does not exist, or null if it is not loaded yet. After
+   *     null, the caller should request the other parts that it needs, and then throw {@link
+   *     NotReadYet#INSTANCE}.
    */
   @Nullable ByteString part(ByteString key, long number);
 
   /**
-   * A part that repeats the stamp in its bytes 1 to 8, big-endian. It may come from the cache.
+   * Returns the version of a part that has the given stamp in its bytes 1 to 8, big-endian. The
+   * part may come from the page cache.
    *
-   * @return null if it is not read yet
-   * @throws StaleRead if it is absent or has another stamp
+   * @return the part, or null if it is not loaded yet
+   * @throws StaleRead if the part is absent or has another stamp
    */
   @Nullable ByteString part(ByteString key, long number, long stamp);
 
-  /** Like {@link #prefetchPart(ByteString, long)}, unless the part is in the cache. */
+  /**
+   * Prefetches a part like {@link #prefetchPart(ByteString, long)}, unless this version is in the
+   * page cache.
+   */
   void prefetchPart(ByteString key, long number, long stamp);
 
-  /** Reads the part too if anything else has to be read. It never causes a new run. */
+  /**
+   * Requests that a part be loaded if anything else has to be loaded. A prefetch never causes
+   * another run.
+   */
   void prefetchPart(ByteString key, long number);
 
   /**
-   * Writes a part of a key that is present, or that this command then creates by {@link #update}.
-   * The command must also update the key's value.
+   * Writes a part of a key that exists, or that this command then creates with {@link #update}. The
+   * command must also update the key's value.
    *
-   * @param before the part as it is now, or empty if it is new. Only the difference is sent.
-   * @param after not empty
+   * @param before the current content, or empty if the part is new. Only the difference is sent.
+   * @param after the new content, which must not be empty
    */
   void putPart(ByteString key, long number, ByteString before, ByteString after);
 
   void deletePart(ByteString key, long number);
 
-  /** A random number for a page that is written. It differs in each run. */
+  /** Returns a random stamp for a page that is being written. Stamps differ between runs. */
   long newStamp();
 
-  /** The groups' time in milliseconds since 1970. It stands still during a run. */
+  /** Returns the cluster's time in epoch milliseconds, which is constant during a run. */
   long now();
 
   default JobLimits limits() {
@@ -105,16 +123,16 @@ public interface KeyView {
   }
 
   /**
-   * Lets a large job wait for a part that it lacks. The part does not stay in the job's memory, so
-   * a command can pass a collection of any size.
+   * Lets a large job wait for an unloaded part instead of being rerun. The part is not retained, so
+   * a command can scan a collection of any size.
    *
-   * @param window gives the numbers to read: this one, and those that are needed next
+   * @param window supplies the part numbers to load: this one, and those that will be needed next
    */
   default void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {}
 
   /**
-   * Replaces a key with a copy of a collection that does not expire, and leaves the reading of its
-   * parts to the commit. Returns false unless the job is large.
+   * Replaces the target key with a non-expiring copy of a collection, and defers reading its parts
+   * until the commit. Returns false unless the job is large.
    */
   default boolean copyUnread(ByteString key, Item item, KeyView target, ByteString targetKey) {
     return false;

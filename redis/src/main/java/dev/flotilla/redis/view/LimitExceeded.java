@@ -2,7 +2,10 @@ package dev.flotilla.redis.view;
 
 import dev.flotilla.redis.resp.Reply;
 
-/** The command, MULTI or script has passed a limit. It has no effect, and gets this error. */
+/**
+ * Thrown when a command, MULTI or script exceeds a limit. None of its writes take effect, and the
+ * client receives this error.
+ */
 public final class LimitExceeded extends RunAborted {
   private static final long serialVersionUID = 1;
 
@@ -10,7 +13,10 @@ public final class LimitExceeded extends RunAborted {
   private final String text;
 
   /**
-   * @param text with its code, such as {@code ERR}; it names the limit
+   * Creates an error for a limit.
+   *
+   * @param text the message, which starts with an error code such as {@code ERR} and names the
+   *     limit
    */
   public LimitExceeded(RedisLimit limit, String text) {
     super(text);

@@ -1,8 +1,11 @@
 package dev.flotilla.redis.view;
 
-/** The job has done more than it may where it runs. It starts again on another thread. */
+/**
+ * Thrown when a command, MULTI or script exceeds the work budget of its current thread, so that it
+ * is restarted on a thread for longer tasks.
+ */
 public final class NeedsMoreTime extends RunAborted {
-  @SuppressWarnings("StaticAssignmentOfThrowable") // It has no stack trace and no state.
+  @SuppressWarnings("StaticAssignmentOfThrowable") // the instance has no stack trace or state
   public static final NeedsMoreTime INSTANCE = new NeedsMoreTime();
 
   private static final long serialVersionUID = 1;

@@ -1,8 +1,11 @@
 package dev.flotilla.redis.view;
 
-/** The command cannot go on without something that it has asked the view for. It runs again. */
+/**
+ * Thrown when a command cannot continue without data that it has requested from its {@link
+ * KeyView}. The command is rerun once the data has been loaded.
+ */
 public final class NotReadYet extends RunAborted {
-  @SuppressWarnings("StaticAssignmentOfThrowable") // It has no stack trace and no state.
+  @SuppressWarnings("StaticAssignmentOfThrowable") // the instance has no stack trace or state
   public static final NotReadYet INSTANCE = new NotReadYet();
 
   private static final long serialVersionUID = 1;

@@ -4,18 +4,24 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
 
-/** Where the port keeps its keys. */
+/**
+ * Maps Redis keys to the cluster's stored keys. Key {@code k} of database {@code n} is stored as
+ * {@code redis/n/k}. All other keys under {@code redis/} hold internal state.
+ */
 public final class RedisKeys {
   public static final ByteString ROOT = ByteString.copyFromUtf8("redis/");
 
-  /** The keys of the databases, whose numbers begin with a digit, but not the port's own. */
+  /**
+   * The range that covers all databases but no internal keys, because only database prefixes
+   * continue with a digit.
+   */
   public static final KeyInterval ALL_DATABASES =
       new KeyInterval(ByteString.copyFromUtf8("redis/0"), ByteString.copyFromUtf8("redis/:"));
 
-  /** The port's own key, below {@link #ROOT}, that has the libraries of functions. */
+  /** The internal key, relative to {@link #ROOT}, that stores the function libraries. */
   public static final ByteString FUNCTIONS = ByteString.copyFromUtf8("functions");
 
-  /** A key with its prefix. */
+  /** The maximum size of a key, including its prefix. */
   public static final int MAX_KEY_BYTES = 4 << 10;
 
   private static final ByteString[] DATABASES = new ByteString[CommandContext.DATABASES];
@@ -26,12 +32,12 @@ public final class RedisKeys {
 
   private RedisKeys() {}
 
-  /** The prefix of a database's keys. */
+  /** Returns the prefix of a database's keys. */
   public static ByteString prefix(int database) {
     return DATABASES[database];
   }
 
-  /** The database of a stored key; -1 if it has none. */
+  /** Returns the database of a stored key, or -1 if it belongs to none. */
   public static int databaseOf(ByteString stored) {
     for (int number = 0; number < DATABASES.length; number++) {
       if (stored.startsWith(DATABASES[number])) {
@@ -41,12 +47,12 @@ public final class RedisKeys {
     return -1;
   }
 
-  /** Returns whether the port keeps its own state in this key, such as messages or functions. */
+  /** Returns whether a stored key holds internal state, such as pub/sub messages or functions. */
   public static boolean isInternal(ByteString stored) {
     return stored.startsWith(ROOT) && !ALL_DATABASES.contains(stored);
   }
 
-  /** The name under which a key is stored. */
+  /** Returns the stored key for a key of a database. */
   public static ByteString of(int database, ByteString key) {
     return DATABASES[database].concat(key);
   }

@@ -1,15 +1,18 @@
 package dev.flotilla.redis.view;
 
-/** The limits of the Redis port that a command can exceed, as metrics and the status name them. */
+/** The limits that a Redis command can exceed, as named in metrics and in the status output. */
 public enum RedisLimit {
-  /** The memory of one command, MULTI or script, which grows with the balancer's heap. */
+  /** The memory limit of one command, MULTI or script, which grows with the balancer's heap. */
   MEMORY,
-  /** The size of one ordinary transaction. It is only a limit below level 7. */
+  /**
+   * The size of a transaction that commits in one step. This limit applies only below feature level
+   * 7 (the cluster-wide version from which larger transactions commit in several steps).
+   */
   TRANSACTION_SIZE,
   KEY_SIZE,
   VALUE_SIZE,
-  /** The computing time, the steps of a script, or the time for fetching the data. */
+  /** The computation time, the steps of a script, or the time for fetching the data. */
   TIME,
-  /** Any other limit. The error names it. */
+  /** Any other limit, which the error message names. */
   OTHER
 }

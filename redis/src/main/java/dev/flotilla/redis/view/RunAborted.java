@@ -1,8 +1,9 @@
 package dev.flotilla.redis.view;
 
 /**
- * Ends a whole command, MULTI or script without effect. It is an {@link Error} so that a script's
- * {@code pcall} cannot catch it. Only the engine catches it.
+ * Aborts the current execution of a whole command, MULTI or script, and discards its writes. This
+ * class extends {@link Error} so that a script's {@code pcall} cannot catch it. Only the engine
+ * that executes commands may catch it.
  */
 public abstract sealed class RunAborted extends Error
     permits LimitExceeded, NeedsMoreTime, NotReadYet, StaleRead {

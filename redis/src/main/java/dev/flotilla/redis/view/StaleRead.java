@@ -1,11 +1,12 @@
 package dev.flotilla.redis.view;
 
 /**
- * A part is absent or does not fit its parent, so the key has changed between two reads. The batch
- * starts again, as after a conflict.
+ * Thrown when a part of a key (a separately stored B+tree page) is absent, or does not have the
+ * version that its parent page expects. The key has then changed between two reads, so the batch of
+ * commands restarts, as after a commit conflict.
  */
 public final class StaleRead extends RunAborted {
-  @SuppressWarnings("StaticAssignmentOfThrowable") // It has no stack trace and no state.
+  @SuppressWarnings("StaticAssignmentOfThrowable") // the instance has no stack trace or state
   public static final StaleRead INSTANCE = new StaleRead();
 
   private static final long serialVersionUID = 1;

@@ -1,16 +1,19 @@
 package dev.flotilla.redis.view;
 
-/** One tree of a type: what orders it, and how long the key and the value of a leaf's entry are. */
+/**
+ * The schema of one B+tree of a collection type: its ordering, and the allowed lengths of the keys
+ * and values in its leaves.
+ */
 public record TreeForm(Order order, Length key, Length value) {
-  /** What decides the place of an element in its tree. */
+  /** The ordering of the elements in a tree. */
   public enum Order {
     POSITION,
-    /** Leaves divide the keys' hashes between them. Within a leaf the oldest entry comes first. */
+    /** Each leaf covers a range of key hashes. Within a leaf, entries are in insertion order. */
     HASH,
     KEY
   }
 
-  /** In bytes. Both ends are included. */
+  /** An inclusive range of lengths in bytes. */
   public record Length(int least, int most) {
     static final Length NONE = exactly(0);
     static final Length ANY = atLeast(0);

@@ -15,33 +15,37 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on a key range that stays open for some seconds after its last use, because busy queue
- * workers soon block again. It is confined to the engine loop.
+ * A watch on a key range that opens on demand, reopens after failures, and stays open for some
+ * seconds after its last use, because the workers of a busy task queue soon block again. This class
+ * is confined to the engine loop (the one event loop that owns blocked commands and subscriptions).
  */
 public final class StandingWatch {
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int IDLE_TICKS = 10;
 
-  /** The watch pauses while so many deliveries wait for the loop. */
+  /** The number of event batches queued for the engine loop at which the watch pauses. */
   private static final int MAX_QUEUED = 8;
 
-  /** Called on the engine's loop. */
+  /** Receives the watch's events and state changes, on the engine loop. */
   public interface User {
     boolean needsWatch();
 
-    /** From now on every change arrives. */
+    /** Called when the watch becomes live. Every later change is delivered. */
     void begun();
 
-    /** Delivers the events of one or more complete log entries of one group. */
+    /** Delivers the events of one or more complete log entries of one Raft group. */
     void changed(List<Event> events);
 
-    /** Changes may be lost until the watch has {@link #begun} again. */
+    /**
+     * Called when the watch is interrupted. Changes may be lost until the next call of {@link
+     * #begun}.
+     */
     default void interrupted() {}
 
-    /** Called each second while the watch is needed but has not begun. */
+    /** Called once per second while the watch is needed but not live. */
     default void stillInterrupted() {}
 
-    /** Called each second while the watch is needed and has begun. */
+    /** Called once per second while the watch is needed and live. */
     default void stillLive() {}
   }
 
@@ -68,12 +72,12 @@ public final class StandingWatch {
     this.ticks = loop.environment().task("redis-watch");
   }
 
-  /** Whether the watch has begun in all groups, and has lost no event since. */
+  /** Returns whether the watch is established in all groups, and has lost no event since. */
   public boolean isLive() {
     return live;
   }
 
-  /** Opens the watch, unless it is open. */
+  /** Opens the watch if necessary, and resets its idle timer. */
   public void need() {
     idleTicks = 0;
     if (reader == null) {
@@ -90,7 +94,7 @@ public final class StandingWatch {
     reader.watch.start();
   }
 
-  /** An open watch goes on with the new filter from where it is. */
+  /** Changes the event filter. An open watch continues from its current position. */
   public void setFilter(EventFilter next) {
     Reader old = next.equals(filter) ? null : reader;
     filter = next;
@@ -99,7 +103,10 @@ public final class StandingWatch {
     }
   }
 
-  /** See {@link KeyWatch#checkProgress}. Calls back on the loop, unless the watch has ended. */
+  /**
+   * Reports after {@code nanos} whether all changes made before this call have been delivered. The
+   * callback runs on the engine loop, unless the watch has ended.
+   */
   public void checkProgress(long nanos, Consumer<Boolean> then) {
     Reader asked = reader;
     if (asked != null) {
@@ -142,7 +149,7 @@ public final class StandingWatch {
     user.interrupted();
   }
 
-  /** Carries one watch's calls over to the engine's loop, in their order. */
+  /** Forwards the callbacks of one underlying watch to the engine loop, in order. */
   private final class Reader implements KeyWatch.Listener {
     private final AtomicInteger queued = new AtomicInteger();
     final KeyWatch watch;
@@ -167,7 +174,10 @@ public final class StandingWatch {
       });
     }
 
-    /** After a failure the rest of the events is lost, and the user must hear of that. */
+    /**
+     * Delivers events to the listener. If the listener throws, the remaining events are lost, so
+     * the watch is closed and reported as interrupted.
+     */
     private void deliver(List<Event> changes) {
       if (!ticks.run(() -> user.changed(changes))) {
         watch.close();
@@ -195,7 +205,7 @@ public final class StandingWatch {
       onLoop(this::end);
     }
 
-    /** The next tick opens another watch. */
+    /** Reports an interruption. The next tick opens a new watch. */
     private void end() {
       reader = null;
       interrupt();

@@ -6,12 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a blocked command waits for.
+ * The condition that a blocked command, such as BLPOP, waits for.
  *
- * @param keys the stored names, with their database's prefix
- * @param type the type that one of the keys must get
- * @param group the consumer group that the command reads for, or null
- * @param timeoutMillis 0 = no limit
+ * @param keys the awaited keys, including their database prefix
+ * @param type the type of value that must be written to one of the keys
+ * @param group the consumer group that the command reads for, or null if there is none
+ * @param timeoutMillis the timeout, or 0 to wait indefinitely
  */
 public record Wait(
     List<ByteString> keys, KeyType type, @Nullable ByteString group, long timeoutMillis) {

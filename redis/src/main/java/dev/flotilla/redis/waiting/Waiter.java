@@ -6,12 +6,17 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A blocked command. It keeps its place in each key's wait queue while it runs again. */
+/**
+ * A blocked command's entry in the wait queues of its keys. A queue wakes its waiters in
+ * <i>rounds</i>: it reruns a few of them, and awaits their results before waking more. A waiter
+ * keeps its queue positions while it runs. A <i>ticket</i> is a sequence number that orders
+ * arrivals, runs and key changes.
+ */
 public final class Waiter {
   public interface Command {
     /**
-     * Runs the command again. It must report back with {@link #foundNothing} or {@link #leave}, but
-     * not during this call.
+     * Runs the command again. The command must report its result with {@link #foundNothing} or
+     * {@link #leave}, but not during this call.
      */
     void runAgain();
 
@@ -39,7 +44,10 @@ public final class Waiter {
     this.command = command;
   }
 
-  /** Makes the line's round wait for this command's current run, or else for a new one. */
+  /**
+   * Adds this waiter to the queue's current round, and schedules a run unless one is already in
+   * flight.
+   */
   void joinRound(WaitingLine line) {
     if (isIdle()) {
       runTicket = Long.MAX_VALUE;
@@ -80,7 +88,7 @@ public final class Waiter {
     leaveRounds(false);
   }
 
-  /** Ends the wait. A run that is under way may still find something, so it is awaited. */
+  /** Ends the wait. A run in flight may still find data, so it is allowed to finish first. */
   public void expire() {
     if (gone) {
       return;

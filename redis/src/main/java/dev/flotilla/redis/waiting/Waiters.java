@@ -19,9 +19,17 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The blocked commands of one balancer. It is confined to the engine's loop. */
+/**
+ * The blocked commands of one balancer, kept in per-key wait queues and woken when their keys
+ * change. A <i>ticket</i> is a sequence number that orders command arrivals, reruns and key
+ * changes. This class is confined to the engine loop (the one event loop that owns the state shared
+ * by all Redis connections).
+ */
 public final class Waiters {
-  /** Longer timeouts never end, and would overflow a timer. */
+  /**
+   * The longest timeout that is scheduled. Longer ones would overflow the timer, and are treated as
+   * infinite.
+   */
   private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(10_000);
 
   private static final int RECENT_KEYS = 4096;
@@ -33,22 +41,27 @@ public final class Waiters {
   private final Map<ByteString, Map<WaitingLine.Key, WaitingLine>> lines = new LinkedHashMap<>();
 
   /**
-   * The sequence number of the latest change, by key hash. It tells a command that is about to
-   * block of a change since its read, without another read.
+   * The ticket of the latest change, indexed by key hash. A command that is about to block uses it
+   * to detect a change since its read, without reading again.
    */
   private final long[] recent = new long[RECENT_KEYS];
 
-  /** Like {@link #recent}, for changes that add no element but may remove a consumer group. */
+  /**
+   * The counterpart of {@link #recent} for changes that add no element but may remove a consumer
+   * group.
+   */
   private final long[] recentOthers = new long[RECENT_KEYS];
 
   private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
   private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
   private long changes;
 
-  /** The watch may have missed changes up to this sequence number. */
+  /** The ticket up to which the watch may have missed changes. */
   private long completeAfter;
 
   /**
+   * Creates an instance without waiters.
+   *
    * @param keys the key range of all databases
    */
   public Waiters(Watches watches, TaskLoop loop, KeyInterval keys) {
@@ -62,12 +75,12 @@ public final class Waiters {
     this.watch = new StandingWatch(watches, loop, keys, collections, new Changes());
   }
 
-  /** The number of keys for which a command waits. */
+  /** Returns the number of keys for which a command is waiting. */
   public int awaitedKeys() {
     return lines.size();
   }
 
-  /** The next sequence number, which orders arrivals, runs and changes. Take it before reading. */
+  /** Returns the next ticket. A command must take its ticket before it reads its keys. */
   public long newTicket() {
     return ++changes;
   }
@@ -110,7 +123,9 @@ public final class Waiters {
     long now = newTicket();
     for (WaitingLine line : waiter.group.lines) {
       if ((line.groups.size() > 1 || waiter.group.waiters.size() > 1) && !line.onlyRead()) {
-        continue; // the change has woken an earlier waiter, and rounds go on until the key is empty
+        // Any change has woken an earlier waiter, and the queue keeps waking waiters until the key
+        // is empty.
+        continue;
       }
       int slot = slot(line.key.key());
       if (mark < completeAfter
@@ -135,7 +150,10 @@ public final class Waiters {
     }
   }
 
-  /** Collects the waiters that one commit wakes, so that they run in the order of their arrival. */
+  /**
+   * Schedules a waiter to run. The waiters that one commit wakes are collected, so that they run in
+   * arrival order.
+   */
   void runSoon(Waiter waiter) {
     if (woken.isEmpty()) {
       loop.execute(this::runWoken);
@@ -182,7 +200,7 @@ public final class Waiters {
   }
 
   private void wakeAll() {
-    long now = newTicket(); // one run of a waiter then serves all its lines
+    long now = newTicket(); // shared, so one run satisfies all of a waiter's queues
 
     lines.values().stream()
         .flatMap(ofKey -> ofKey.values().stream())
@@ -216,7 +234,10 @@ public final class Waiters {
       }
     }
 
-    /** Polls, because one group's outage stops the watch but must not stop the other groups. */
+    /**
+     * Falls back to polling. An outage of one Raft group stops the whole watch, but must not stall
+     * the waiters for keys in other groups.
+     */
     @Override
     public void stillInterrupted() {
       wakeAll();

@@ -7,13 +7,13 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The clients that wait for the same keys. They share one entry in each key's wait queue, so
- * joining and leaving cost the same for one key as for hundreds.
+ * The blocked commands that wait for the same keys. They share one entry in each key's wait queue,
+ * so adding or removing a waiter costs the same for one key as for hundreds.
  */
 final class WaitingGroup {
   static final Comparator<Waiter> BY_ARRIVAL = Comparator.comparingLong(waiter -> waiter.ticket);
 
-  /** What the clients wait for, without a timeout. */
+  /** The condition that all these waiters share, with the timeout removed. */
   final Wait what;
 
   final List<WaitingLine> lines = new ArrayList<>(1);

@@ -10,15 +10,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of blocked commands that wait for one key to have one type, the oldest first.
+ * The FIFO queue of blocked commands that wait for a value of one type at one key.
  *
- * <p>Commands are woken in successive rounds, each of which usually shares a batch. Rounds grow
- * until a command finds nothing, so one element costs two runs however long the queue is, and many
- * elements cost few commits. XREAD consumes nothing, so one round wakes all such readers. Each
- * consumer group has its own queue, because its members do compete for entries.
+ * <p>To avoid a thundering herd, commands are woken in successive <i>rounds</i>, each of which
+ * usually commits as one batch. Rounds grow until a command finds nothing, so a single element
+ * reruns only two commands however long the queue is, and many elements need few commits. XREAD
+ * consumes nothing, so one round wakes all such readers. Each consumer group has a separate queue,
+ * because its members do compete for entries.
  */
 final class WaitingLine {
-  /** The second command usually shows, without another read, that the first has taken all. */
+  /**
+   * The size of the first round. The second command usually shows, without another read, that the
+   * first has emptied the key.
+   */
   private static final int FIRST_ROUND = 2;
 
   private static final int GROWTH = 4;
@@ -34,19 +38,25 @@ final class WaitingLine {
   private boolean seenEmpty;
   private boolean changedInRound;
 
-  /** The sequence number of the latest change. A run that started earlier may have missed it. */
+  /**
+   * The ticket (sequence number) of the latest change. A run with a lower ticket started earlier,
+   * and may have missed the change.
+   */
   private long changeTicket;
 
   WaitingLine(Key key) {
     this.key = key;
   }
 
-  /** Whether the waiters must run again now that the key has this type, or is absent. */
+  /**
+   * Returns whether the waiters must run again after a write of this type, or after a deletion if
+   * the type is null.
+   */
   boolean isConcernedBy(@Nullable KeyType type) {
     return type == key.type || key.group != null;
   }
 
-  /** Starts a round, now or after the current one, because the key may have elements. */
+  /** Starts a round, immediately or after the current one, because the key may have elements. */
   void wake(long ticket) {
     changeTicket = ticket;
     changedInRound = true;
@@ -62,12 +72,16 @@ final class WaitingLine {
       running++;
       waiter.joinRound(this);
       if (waiter.runTicket < changeTicket && !onlyRead()) {
-        break; // its run may miss the change, and younger waiters must not pass it
+        // This waiter's run in flight may miss the change, and later waiters must not overtake it.
+        break;
       }
     }
   }
 
-  /** A waiter that another key has woken may take from this one, so older waiters run first. */
+  /**
+   * Wakes the waiters that arrived before {@code woken}. That waiter was woken by another key but
+   * may also pop from this one, so older waiters must run first.
+   */
   void wakeThoseBefore(Waiter woken) {
     if (running > 0 && groups.size() > 1) {
       for (Waiter waiter : oldest(LARGEST_ROUND)) {
@@ -93,7 +107,10 @@ final class WaitingLine {
     }
   }
 
-  /** The groups are nearly in the order of arrival, so sorting takes about linear time. */
+  /**
+   * Returns the {@code count} oldest waiters. The groups are nearly in arrival order, so sorting
+   * takes about linear time.
+   */
   private List<Waiter> oldest(int count) {
     List<Waiter> oldest = new ArrayList<>(groups.size());
     for (WaitingGroup group : groups) {

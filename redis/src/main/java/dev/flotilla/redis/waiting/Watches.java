@@ -7,7 +7,10 @@ import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.range.KeyInterval;
 import java.util.Optional;
 
-/** Creates watches, as {@link KeyWatches} does. Their listeners may be called on another loop. */
+/**
+ * A factory for watches on key ranges, such as {@link KeyWatches}. A listener may be called on a
+ * different event loop than the one that created its watch.
+ */
 @FunctionalInterface
 public interface Watches {
   KeyWatch watch(

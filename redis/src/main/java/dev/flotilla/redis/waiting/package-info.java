@@ -1,10 +1,11 @@
 /**
- * Blocked commands, and the watches that wake them.
+ * Wait queues for blocking commands such as BLPOP, and the watches that wake them.
  *
- * <p>A blocking command that finds nothing waits in a line for each of its keys, where it costs
- * nothing. It runs again when such a key is written: at once if this balancer wrote it, and
- * otherwise when a watch reports it. Waking is only a hint. What a command takes is decided by its
- * own transaction, so a needless run does no harm, and a lost change must lead to one.
+ * <p>A blocking command that finds nothing is parked in a wait queue for each of its keys, without
+ * polling. It runs again when one of those keys is written: immediately if this balancer wrote the
+ * key, and otherwise when a watch reports the write. A wakeup is only a hint, because the command's
+ * own transaction decides what it receives. A spurious wakeup is therefore harmless, and any
+ * possibly lost change must cause a wakeup.
  */
 @NullMarked
 package dev.flotilla.redis.waiting;

@@ -10,12 +10,15 @@ import dev.flotilla.redis.view.CommandError;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** Two ends of a range of members. They are parsed before the key is read, as in Redis. */
+/**
+ * The lower and upper bound of a sorted set range, by rank, by score or lexicographic. As in Redis,
+ * the bounds are parsed before the key is read.
+ */
 interface Bounds {
-  /** The ranks of the members between them. */
+  /** Returns the ranks of the members within these bounds. */
   IndexRange in(TreeZSet set);
 
-  /** What the ends are compared with. */
+  /** The property of the members that the bounds refer to. */
   enum By {
     RANK,
     SCORE,
@@ -23,7 +26,9 @@ interface Bounds {
   }
 
   /**
-   * @param reverse whether the arguments are those of a range from the highest score downwards
+   * Parses two bounds.
+   *
+   * @param reverse whether the range is descending, as in ZREVRANGE
    */
   static Bounds parse(By by, ByteString first, ByteString second, boolean reverse) {
     ByteString min = reverse ? second : first;
@@ -47,7 +52,8 @@ interface Bounds {
   private static Bounds between(ToLongFunction<TreeZSet> from, ToLongFunction<TreeZSet> to) {
     return set -> {
       IndexRange range = IndexRange.between(from.applyAsLong(set), to.applyAsLong(set));
-      // A guessed range would fetch pages that nobody needs, or seem too large for a reply.
+      // If a B+tree page was not loaded, the ranks are estimates, and the command will be rerun. An
+      // estimated range would fetch unneeded pages, or appear too large for a reply.
       return set.incomplete() ? IndexRange.EMPTY : range;
     };
   }
@@ -74,11 +80,14 @@ interface Bounds {
     throw new CommandError("ERR min or max not valid string range item");
   }
 
-  /** Scores may differ, as in Redis, if they put the members into the order of their names. */
+  /**
+   * Counts the members below a lexicographic bound, by binary search. As in Redis, the scores may
+   * differ, provided that they keep the members in lexicographic order.
+   */
   private static long countBelow(TreeZSet set, ByteString bound, boolean orEqual) {
     long low = set.countBelow(bound, orEqual);
     long high = set.size();
-    // With equal scores, the first look ends the search.
+    // If all scores are equal, the first iteration ends the search.
     for (long rank = low; low < high && !set.incomplete(); rank = (low + high) >>> 1) {
       List<Scored> found = set.at(new long[] {rank});
       if (found.isEmpty()) {

@@ -14,9 +14,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Computes the union, the intersection or the difference of some inputs, in no order. */
+/**
+ * Computes the union, intersection or difference of sets and sorted sets, for ZUNION and related
+ * commands. The results are unordered.
+ */
 final class Combination {
-  /** An intersection with a limit starts with so many members, and then takes ever more. */
+  /**
+   * The minimum number of members that an intersection with a limit examines in its first step.
+   * Each further step is four times as large.
+   */
   private static final long FIRST_WINDOW = 256;
 
   private record Input(Operand set, double weight) {
@@ -24,7 +30,7 @@ final class Combination {
       return set.range(0, set.size());
     }
 
-    /** Infinity times zero counts as zero. */
+    /** Returns the weighted score, treating infinity times zero as zero. */
     double weighted(double score) {
       return orZero(score * weight);
     }
@@ -53,12 +59,12 @@ final class Combination {
     this.limits = limits;
   }
 
-  /** A key that is named twice is opened once. */
+  /** Adds an input. A key that is added twice is opened only once. */
   void add(KeyView view, ByteString key) {
     inputs.add(new Input(opened.computeIfAbsent(key, _ -> Operand.open(view, key)), 1));
   }
 
-  /** Takes one argument for each input. */
+  /** Parses and applies the WEIGHTS option, which has one weight per input. */
   void weigh(List<ByteString> weights) {
     for (int i = 0; i < inputs.size(); i++) {
       double weight = Arguments.real(weights.get(i), "ERR weight value is not a float");
@@ -92,9 +98,9 @@ final class Combination {
   }
 
   /**
-   * Looks up the members of the smallest input in the others.
+   * Computes the intersection by looking up the members of the smallest input in the others.
    *
-   * @param limit it ends with so many members; 0 = no limit
+   * @param limit the maximum number of members to return, or 0 for no limit
    */
   List<Scored> intersection(long limit) {
     List<Input> ordered = smallestFirst();
@@ -119,9 +125,7 @@ final class Combination {
     return result;
   }
 
-  /**
-   * @param limit 0 = none
-   */
+  /** Returns the size of the intersection, capped at {@code limit} unless that is 0. */
   long sizeOfIntersection(long limit) {
     return opened.size() == 1
         ? Math.min(inputs.getFirst().set.size(), limit == 0 ? Long.MAX_VALUE : limit)
@@ -136,14 +140,18 @@ final class Combination {
       if (other != null) {
         score = aggregate.of(score, other * input.weight);
       } else if (!input.set.incomplete()) {
-        // Otherwise it may be on an unread page, and this run goes on to find the others' pages.
+        // The member is certainly absent. If a B+tree page was not loaded, the loop continues
+        // instead, to request the other inputs' pages before the command is rerun.
         return null;
       }
     }
     return score;
   }
 
-  /** Of each further input and the result so far, it goes through the smaller. */
+  /**
+   * Computes the difference. Each subtraction iterates over the smaller of the input and the result
+   * so far.
+   */
   List<Scored> difference() {
     Operand first = inputs.getFirst().set;
     List<Operand> others = inputs.stream().skip(1).map(Input::set).distinct().toList();
@@ -165,11 +173,15 @@ final class Combination {
   }
 
   private void limitLookups(long members) {
-    // Lookups take time but no memory, which is all that limits a large job.
+    // Lookups cost time but no memory, and a command that runs with the raised ("large") limits is
+    // bounded only by memory.
     limits.requireElements(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
   }
 
-  /** Redis's order, which decides how sums are rounded. */
+  /**
+   * Returns the inputs by ascending size. Redis uses this order, which affects the rounding of
+   * sums.
+   */
   private List<Input> smallestFirst() {
     return inputs.stream().sorted(Comparator.comparingLong(input -> input.set.size())).toList();
   }

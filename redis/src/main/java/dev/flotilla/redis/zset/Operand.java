@@ -11,7 +11,7 @@ import dev.flotilla.redis.view.KeyView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An input of a union, an intersection or a difference. */
+/** An input of ZUNION, ZINTER or ZDIFF: either a sorted set or a plain set. */
 sealed interface Operand {
   StoredCollection<?> set();
 
@@ -23,14 +23,17 @@ sealed interface Operand {
     return set().bytes();
   }
 
-  /** Whether a page that was needed is not read yet. */
+  /**
+   * Returns whether a needed B+tree page is not loaded yet, in which case the command will be
+   * rerun.
+   */
   default boolean incomplete() {
     return set().incomplete();
   }
 
   @Nullable Double score(ByteString member);
 
-  /** The members at these positions, in the collection's own order. */
+  /** Returns the members in a range of positions, in the collection's own order. */
   List<Scored> range(long from, long to);
 
   static Operand open(KeyView view, ByteString key) {

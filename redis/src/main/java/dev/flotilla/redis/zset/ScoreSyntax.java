@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Answers or stores members with their scores. */
+/**
+ * Helpers that return sorted set members and scores as a reply, or store them in a destination key.
+ */
 public final class ScoreSyntax {
   private ScoreSyntax() {}
 
-  /** A negative zero is stored as zero, as Redis does in small sets. */
+  /** Converts negative zero to zero for storage, as Redis does in small sorted sets. */
   static double stored(double score) {
     return score + 0.0;
   }
@@ -33,9 +35,9 @@ public final class ScoreSyntax {
     return withScores ? Reply.pairs(items) : Reply.array(items);
   }
 
-  /** Replaces a key of any type with the members, and answers their number. */
+  /** Replaces a key of any type with a sorted set of the members, and replies with their number. */
   public static Reply store(CommandContext context, ByteString key, List<Scored> members) {
-    // Each member is in both trees, with its score.
+    // A sorted set stores each member and its score twice, once in each of its two B+trees.
     context
         .limits()
         .requireWritable(

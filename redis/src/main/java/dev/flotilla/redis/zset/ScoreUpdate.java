@@ -13,7 +13,10 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One ZADD or ZINCRBY: its options, and what it has changed so far. */
+/**
+ * Executes one ZADD or ZINCRBY command. An instance holds the parsed options, and counts the added
+ * and changed members.
+ */
 public final class ScoreUpdate {
   private boolean onlyNew;
   private boolean onlyPresent;
@@ -91,10 +94,11 @@ public final class ScoreUpdate {
     }
   }
 
-  /** Returns the member's new score, or null if an option keeps the set as it is. */
+  /** Adds or updates a member. Returns its new score, or null if an option prevents the update. */
   private @Nullable Double put(TreeZSet set, ByteString member, double given) {
     Double score = given;
-    // A plain ZADD looks for the member only once.
+    // Only these options need the old score in advance, so a plain ZADD looks the member up just
+    // once.
     if (onlyNew || onlyPresent || onlyGreater || onlyLess || increments) {
       score = decide(set.score(member), given);
       if (score == null) {

@@ -21,7 +21,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** The commands that combine sorted sets, and their arguments. */
+/**
+ * Registers and parses the commands that compute unions, intersections and differences of sorted
+ * sets.
+ */
 final class ZSetAlgebra {
   private static final String WEIGHTS =
       " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";

@@ -23,7 +23,7 @@ import dev.flotilla.redis.view.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The family of sorted sets, and those of its commands that deal with single members. */
+/** Registers all sorted set commands, and implements those that work on individual members. */
 public final class ZSetCommands {
   private ZSetCommands() {}
 

@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that take the members with the lowest or highest scores. */
+/** The commands that pop the members with the lowest or highest scores from a sorted set. */
 final class ZSetPops {
   private ZSetPops() {}
 

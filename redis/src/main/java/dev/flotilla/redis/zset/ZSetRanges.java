@@ -24,7 +24,7 @@ import dev.flotilla.redis.zset.Bounds.By;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that read, count, store or remove a range of members. */
+/** The commands that read, count, store or remove a range of a sorted set's members. */
 final class ZSetRanges {
   private ZSetRanges() {}
 
@@ -156,7 +156,10 @@ final class ZSetRanges {
     };
   }
 
-  /** The options of ZRANGE. Its older relatives have the order and the direction in their names. */
+  /**
+   * The options of ZRANGE, and of older commands such as ZREVRANGEBYSCORE, whose names imply the
+   * range type and the direction.
+   */
   private static final class Selection {
     private final boolean choosesDirection;
     private final boolean stores;
@@ -167,7 +170,9 @@ final class ZSetRanges {
     private long limit = -1;
 
     /**
-     * @param by null if the options choose the order and the direction
+     * Creates a selection.
+     *
+     * @param by the range type, or null if the options determine the type and the direction
      */
     Selection(@Nullable By by, boolean reverse, boolean stores) {
       this.choosesDirection = by == null;
@@ -177,8 +182,9 @@ final class ZSetRanges {
     }
 
     /**
-     * @param arguments from the key on
-     * @return in ascending order
+     * Parses the arguments, and returns the selected members in ascending order.
+     *
+     * @param arguments the command's arguments, starting with the source key
      */
     List<Scored> read(CommandContext context, List<ByteString> arguments) {
       By order = parseOptions(arguments);

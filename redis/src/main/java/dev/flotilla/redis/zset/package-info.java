@@ -1,4 +1,4 @@
-/** The commands of sorted sets. */
+/** Redis's sorted set commands. */
 @NullMarked
 package dev.flotilla.redis.zset;
 

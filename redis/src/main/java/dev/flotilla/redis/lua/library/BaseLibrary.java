@@ -16,7 +16,10 @@ import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/** The global functions of Lua 5.1 that Redis keeps. */
+/**
+ * Implements the global functions of Lua 5.1 that Redis makes available to scripts. Work is charged
+ * to the script's {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class BaseLibrary {
   private BaseLibrary() {}
 
@@ -48,7 +51,7 @@ final class BaseLibrary {
         .function("gcinfo", a -> (double) (a.budget().bytes() / 1024));
   }
 
-  /** What {@code tostring} gives without a metamethod. */
+  /** Returns the result of {@code tostring} for a value without a {@code __tostring} metamethod. */
   static String plainText(LuaMachine machine, Object value) {
     String text = machine.toText(value);
     return text != null ? text : value == NIL ? "nil" : machine.counted(value.toString());
@@ -94,7 +97,10 @@ final class BaseLibrary {
     return unsigned(ScriptText.terminated(text), radix);
   }
 
-  /** C's {@code strtoul}, which wraps a negative number and stops at the largest one. */
+  /**
+   * Parses a number like C's {@code strtoul}, which wraps negative numbers and saturates on
+   * overflow.
+   */
   private static Object unsigned(String text, int radix) {
     int at = LuaNumbers.skipSpaces(text, 0);
     boolean negative = text.startsWith("-", at);
@@ -164,7 +170,10 @@ final class BaseLibrary {
         : new LuaError(arguments.get(1));
   }
 
-  /** Redis's {@code pcall}, which gives the text in place of the table of a command's error. */
+  /**
+   * Implements Redis's variant of {@code pcall}, which returns the message of a command error
+   * instead of the error table.
+   */
   private static Object pcall(LuaArguments arguments) {
     LuaMachine machine = arguments.machine();
     Object results = machine.tryCall(arguments.any(1), arguments.from(2));

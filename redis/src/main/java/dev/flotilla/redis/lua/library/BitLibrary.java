@@ -7,7 +7,10 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import java.util.HexFormat;
 import java.util.function.IntBinaryOperator;
 
-/** The table {@code bit}, which works on signed integers of 32 bits. */
+/**
+ * Implements the Lua library {@code bit} (LuaBitOp) for Redis scripts, which operates on signed
+ * 32-bit integers.
+ */
 final class BitLibrary {
   private BitLibrary() {}
 
@@ -28,7 +31,10 @@ final class BitLibrary {
         .frozen();
   }
 
-  /** Adding 1.5 × 2^52 rounds the number, and leaves it in the low bits of the sum. */
+  /**
+   * Converts argument {@code n} to a 32-bit integer. Adding 1.5 × 2^52 rounds the number, and
+   * leaves the result in the low bits of the sum.
+   */
   private static int bits(LuaArguments arguments, int n) {
     return (int) Double.doubleToLongBits(arguments.number(n) + 0x1.8p52);
   }

@@ -9,7 +9,7 @@ import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/** The table {@code coroutine}. */
+/** Implements the Lua 5.1 library {@code coroutine} for Redis scripts. */
 final class CoroutineLibrary {
   private CoroutineLibrary() {}
 

@@ -14,33 +14,41 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The functions that one run of a library has given to {@code redis.register_function}. */
+/**
+ * Implements {@code redis.register_function}, and collects the functions that one run of a Redis
+ * function library registers.
+ */
 public final class FunctionRegistry {
-  /** Each call of a function takes these steps again, so they are a small part of its limit. */
+  /**
+   * The limit on the steps (roughly, VM instructions) of a library's top-level code. That code runs
+   * again on every function call, so it gets only a small fraction of a call's limit.
+   */
   public static final long MAX_STEPS = 1_000_000;
 
   /** The flags of scripts and functions, in the order in which Redis lists them. */
   public static final List<String> FLAGS =
       List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 
-  /** Redis says so of a function's name too. */
+  /**
+   * The error for an invalid library name. Redis uses the same text for an invalid function name.
+   */
   public static final String BAD_NAME =
       "Library names can only contain letters, numbers, or underscores(_) and must be at least one"
           + " character long";
 
   private static final int REGISTRATION_STEPS = 20;
 
-  /** What FUNCTION LIST tells of a function. */
+  /** The properties of a function that FUNCTION LIST reports. */
   public record Declaration(String name, List<String> flags, @Nullable String description) {}
 
   private record Registration(Declaration declaration, LuaFunction callback) {}
 
-  /** By their names in lower case. */
+  /** The registered functions, by lower-case name. */
   private final Map<String, Registration> functions = new LinkedHashMap<>();
 
   FunctionRegistry() {}
 
-  /** Whether a library or a function may have this name. */
+  /** Returns whether the text is a valid name for a library or a function. */
   public static boolean isName(String text) {
     return !text.isEmpty()
         && text.chars().allMatch(c -> c == '_' || (c < 128 && Character.isLetterOrDigit(c)));
@@ -50,7 +58,7 @@ public final class FunctionRegistry {
     return functions.values().stream().map(Registration::declaration).toList();
   }
 
-  /** Nil if there is no such function. */
+  /** Returns the function with the given name, or nil if there is none. */
   Object callback(String name) {
     Registration found = functions.get(name.toLowerCase(Locale.ROOT));
     return found == null ? NIL : found.callback;
@@ -71,7 +79,8 @@ public final class FunctionRegistry {
                   arguments, "wrong number of arguments to redis.register_function");
         };
     Declaration declaration = function.declaration;
-    // Many functions may share one long text, which each of them then stores.
+    // Charge for the strings on each registration: many functions may share one long string, but
+    // each stores a copy.
     arguments.budget().step(REGISTRATION_STEPS + declaration.name.length());
     arguments
         .budget()

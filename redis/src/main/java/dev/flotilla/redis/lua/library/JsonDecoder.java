@@ -10,12 +10,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 
-/** {@code cjson.decode}. */
+/**
+ * Implements {@code cjson.decode} for Redis scripts, with a non-recursive JSON parser. Work is
+ * charged to the script's budget in steps, each worth about one VM instruction.
+ */
 final class JsonDecoder {
   private static final String ESCAPES = "\"\\/bfnrt";
   private static final String ESCAPED = "\"\\/\b\f\n\r\t";
 
-  /** The kinds of tokens. Errors name them with the prefix "T_". */
+  /** The token types. Error messages show their names with the prefix "T_". */
   private enum Kind {
     OBJ_BEGIN,
     OBJ_END,
@@ -43,7 +46,8 @@ final class JsonDecoder {
   }
 
   /**
-   * The tables that have begun, the innermost last. Recursion could overflow the thread's stack.
+   * The stack of unfinished objects and arrays, innermost last. Recursion could overflow the
+   * thread's stack.
    */
   private final Deque<OpenTable> open = new ArrayDeque<>();
 
@@ -52,7 +56,7 @@ final class JsonDecoder {
   private final String text;
   private int at;
 
-  // The token that has been read last. The value of an error is its reason.
+  // The following fields describe the current token. The value of an ERROR token is its message.
   private Kind kind = Kind.END;
   private Object value = NIL;
   private int start;
@@ -81,7 +85,10 @@ final class JsonDecoder {
     return result;
   }
 
-  /** A table is still empty, and is filled while it is open. */
+  /**
+   * Returns the value that starts at the current token. An object or array is returned as an empty
+   * table, and pushed onto the stack to be filled later.
+   */
   private Object value() {
     if (kind != Kind.OBJ_BEGIN && kind != Kind.ARR_BEGIN) {
       expect(kind.compareTo(Kind.STRING) >= 0 && kind.compareTo(Kind.NULL) <= 0, "value");
@@ -97,7 +104,7 @@ final class JsonDecoder {
     return table;
   }
 
-  /** Reads its next item, or its end. */
+  /** Parses the next item of an unfinished table, or its closing bracket. */
   private void continueTable(OpenTable current) {
     if (next() == (current.isObject ? Kind.OBJ_END : Kind.ARR_END)) {
       open.removeLast();
@@ -180,7 +187,7 @@ final class JsonDecoder {
     return token(Kind.NUMBER, end - at, LuaNumbers.valueOf(text, at, end));
   }
 
-  /** Whether a number starts in a way that C allows and JSON does not. */
+  /** Returns whether the next number starts in a way that C allows but JSON does not. */
   private boolean isBeyondJson() {
     int sign = peek(0) == '-' ? 1 : 0;
     return peek(0) == '+'
@@ -222,7 +229,10 @@ final class JsonDecoder {
             : unescaped.add(text, copied, at).finish());
   }
 
-  /** Takes one escape, or two that are a surrogate pair, and adds the character in UTF-8. */
+  /**
+   * Consumes one Unicode escape, or two that form a surrogate pair, and appends the character as
+   * UTF-8. Returns false if the escape is invalid.
+   */
   private boolean unicode(LuaBuffer out) {
     int code = codeUnit(0);
     if (code >= 0 && Character.isSurrogate((char) code)) {

@@ -11,7 +11,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 
-/** {@code cjson.encode}. */
+/**
+ * Implements {@code cjson.encode} for Redis scripts, without recursion. Work is charged to the
+ * script's budget in steps, each worth about one VM instruction.
+ */
 final class JsonEncoder {
   private static final String ESCAPED = "\"\\/\b\f\n\r\t";
   private static final String ESCAPES = "\"\\/bfnrt";
@@ -21,17 +24,21 @@ final class JsonEncoder {
   private final LuaBuffer out;
 
   /**
-   * The tables that have begun, the innermost last. Recursion could overflow the thread's stack.
+   * The stack of partially written tables, innermost last. Recursion could overflow the thread's
+   * stack.
    */
   private final Deque<OpenTable> open = new ArrayDeque<>();
 
   private static final class OpenTable {
     final LuaTable table;
 
-    /** 0 for an object. */
+    /** The array length, or 0 if the table is encoded as an object. */
     final int length;
 
-    /** The number of an array's items that are written, or where an object's next one is sought. */
+    /**
+     * The number of array items written so far or, for an object, the table position at which
+     * iteration continues.
+     */
     int at;
 
     OpenTable(LuaTable table, int length) {
@@ -81,7 +88,7 @@ final class JsonEncoder {
     open.add(new OpenTable(table, length));
   }
 
-  /** Writes its next item, or its end. */
+  /** Writes the next item of a partially written table, or its closing bracket. */
   private void continueTable(OpenTable current) {
     boolean isArray = current.length > 0;
     int at = isArray ? current.at : current.table.advance(current.at);
@@ -111,7 +118,7 @@ final class JsonEncoder {
     out.add(':');
   }
 
-  /** The largest index, or 0 if the table is to be an object. */
+  /** Returns the table's largest index, or 0 if the table must be encoded as an object. */
   private int arrayLength(LuaTable table) {
     int largest = 0;
     long items = 0;

@@ -7,7 +7,10 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaUserdata;
 import java.util.function.Function;
 
-/** The table {@code cjson}. */
+/**
+ * Builds the Lua library {@code cjson} for Redis scripts, and implements its configuration
+ * functions.
+ */
 final class JsonLibrary {
   private JsonLibrary() {}
 

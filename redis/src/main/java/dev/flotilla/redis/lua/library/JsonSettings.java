@@ -3,12 +3,19 @@ package dev.flotilla.redis.lua.library;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import java.util.List;
 
-/** What {@code cjson}'s functions can set. It lasts for one run, whereas Redis keeps it. */
+/**
+ * The settings of the Lua library {@code cjson}, which scripts change with functions such as {@code
+ * encode_sparse_array}. The settings last for one run of a script, whereas Redis keeps them across
+ * scripts.
+ */
 final class JsonSettings {
-  /** Deeper nesting would endanger Java's stack, so no setting allows it. */
+  /**
+   * The hard limit on the nesting depth, which no setting can raise. The limit guards against
+   * overflowing the Java stack.
+   */
   static final int MAX_DEPTH = 1000;
 
-  /** The values of a switch, in the order of their names. */
+  /** The names of the values of an on/off option, indexed by value. */
   static final List<String> SWITCH = List.of("off", "on", "null");
 
   static final int OFF = 0;

@@ -4,7 +4,7 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaBuiltin;
 import dev.flotilla.redis.lua.vm.LuaTable;
 
-/** Builds the read-only table of a library. */
+/** A builder for the table that holds the functions and constants of a Lua library. */
 final class LibraryTable {
   private final LuaBudget budget;
   private final LuaTable table;
@@ -27,7 +27,7 @@ final class LibraryTable {
     return table.freeze();
   }
 
-  /** The table, for a caller that has more to do with it. */
+  /** Returns the table without making it read-only, for callers that modify it further. */
   LuaTable open() {
     return table;
   }

@@ -5,7 +5,12 @@ import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
-/** The host of a library that only registers its functions, and can reach no command meanwhile. */
+/**
+ * The {@link ScriptHost} used while a Redis function library is loaded. The library only registers
+ * its functions at that time, and cannot call commands.
+ *
+ * @param mustBeBrief whether the library is loaded on a thread that is reserved for short work
+ */
 record LoadingHost(boolean mustBeBrief, RedisRelease release) implements ScriptHost {
   @Override
   public Reply call(List<ByteString> command) {

@@ -2,7 +2,10 @@ package dev.flotilla.redis.lua.library;
 
 import dev.flotilla.redis.lua.vm.LuaBudget;
 
-/** Builds a string, and pays for its memory before it grows. */
+/**
+ * Builds a Lua string (one character per byte), and charges the script's memory budget before the
+ * buffer grows.
+ */
 final class LuaBuffer {
   private final LuaBudget budget;
   private final StringBuilder text = new StringBuilder();
@@ -30,7 +33,7 @@ final class LuaBuffer {
     return this;
   }
 
-  /** Adds an integer in {@code size} bytes. Those beyond the eighth are zero. */
+  /** Appends an integer of {@code size} bytes. Bytes beyond the eighth are zero. */
   LuaBuffer addInteger(long value, int size, boolean bigEndian) {
     for (int i = 0; i < size; i++) {
       int place = bigEndian ? size - 1 - i : i;
@@ -39,7 +42,7 @@ final class LuaBuffer {
     return this;
   }
 
-  /** Reads what {@link #addInteger} writes. */
+  /** Decodes an integer in the format that {@link #addInteger} writes. */
   static long integerAt(String bytes, int from, int size, boolean bigEndian) {
     long value = 0;
     for (int i = 0; i < size; i++) {

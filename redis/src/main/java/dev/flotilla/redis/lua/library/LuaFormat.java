@@ -5,7 +5,10 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 import dev.flotilla.redis.lua.vm.LuaNumbers;
 import java.util.Locale;
 
-/** {@code string.format}. */
+/**
+ * Implements Lua 5.1's {@code string.format} for Redis scripts. Work is charged to the script's
+ * {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class LuaFormat {
   private final LuaArguments arguments;
   private final String format;
@@ -13,7 +16,7 @@ final class LuaFormat {
   private int at;
   private int argument = 1;
 
-  // The conversion that is being written.
+  // The following fields describe the current conversion specification.
   private String flags = "";
   private int width;
   private int precision;
@@ -130,7 +133,10 @@ final class LuaFormat {
         Double.isFinite(value));
   }
 
-  /** A short string ends at a zero byte, because Lua gives only long ones special treatment. */
+  /**
+   * Formats {@code %s}. As in Lua 5.1, the string is truncated at a zero byte, unless it has at
+   * least 100 bytes and no precision is given.
+   */
   private void string(String text) {
     if (precision < 0 && text.length() >= 100) {
       result.add(text);

@@ -7,13 +7,16 @@ import dev.flotilla.redis.lua.vm.LuaNumbers;
 import dev.flotilla.redis.lua.vm.ScriptLimitException;
 import java.util.Arrays;
 
-/** Matches a Lua pattern by backtracking. Each attempt costs steps, so none can go on for long. */
+/**
+ * A backtracking matcher for Lua patterns. Each attempt is charged to the script's CPU budget,
+ * which bounds catastrophic backtracking.
+ */
 final class LuaPattern {
   private static final int MAX_CAPTURES = 32;
   private static final int MAX_DEPTH = 400;
   private static final int FAILED = -1;
 
-  // What a capture has in place of its end.
+  // Special end offsets, for an unfinished capture and for a position capture.
   private static final int OPEN = -1;
   private static final int POSITION = -2;
 
@@ -72,7 +75,10 @@ final class LuaPattern {
     return values;
   }
 
-  /** A capture, counted from 0. Without captures, the first is the whole match. */
+  /**
+   * Returns the capture with the given 0-based index. If the pattern has no captures, index 0 is
+   * the whole match.
+   */
   Object capture(int index) {
     if (index >= captures) {
       if (index == 0) {
@@ -88,7 +94,10 @@ final class LuaPattern {
     return to == POSITION ? (Object) (from + 1.0) : machine.counted(text.substring(from, to));
   }
 
-  /** Where the text's match from {@code at} with the pattern from {@code item} ends. */
+  /**
+   * Matches the text from offset {@code at} against the pattern from offset {@code item}. Returns
+   * the end of the match, or {@code FAILED}.
+   */
   private int match(int at, int item) {
     if (++depth > MAX_DEPTH) {
       throw new ScriptLimitException(MAX_DEPTH + " repetitions and captures in a pattern");
@@ -238,7 +247,7 @@ final class LuaPattern {
     return itemEnd(item);
   }
 
-  /** The end of the character, class or set that starts at {@code item}. */
+  /** Returns the end of the character, class or set that starts at pattern offset {@code item}. */
   private int itemEnd(int item) {
     if (pattern.charAt(item) == '%') {
       if (item + 1 == pattern.length()) {

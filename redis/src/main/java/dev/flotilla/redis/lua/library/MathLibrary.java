@@ -8,8 +8,15 @@ import dev.flotilla.redis.lua.vm.LuaBuiltin;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import java.util.function.DoubleUnaryOperator;
 
-/** The table {@code math}. It uses {@link StrictMath}, so that all balancers compute the same. */
+/**
+ * Implements the Lua 5.1 library {@code math} for Redis scripts. The functions use {@link
+ * StrictMath}, so that all balancers compute identical results.
+ */
 final class MathLibrary {
+  /**
+   * The cost of a transcendental function in the script's CPU budget, where one step is about one
+   * VM instruction.
+   */
   private static final int SLOW_STEPS = 10;
 
   private MathLibrary() {}
@@ -89,7 +96,10 @@ final class MathLibrary {
     return new Object[] {Math.scalb(number, -exponent), (double) exponent};
   }
 
-  /** POSIX's {@code lrand48}, so that a seed gives the same numbers as in Redis. */
+  /**
+   * Implements {@code math.random} with POSIX's {@code lrand48}, so that a seed produces the same
+   * numbers as in Redis.
+   */
   private static Object random(LuaArguments arguments) {
     ScriptRun run = ScriptRun.of(arguments);
     long state = run.random < 0 ? run.host.seed() : run.random;

@@ -12,9 +12,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** The table {@code cmsgpack}. */
+/**
+ * Implements the Lua library {@code cmsgpack} (MessagePack encoding) for Redis scripts. Work is
+ * charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class MessagePackLibrary {
-  /** A table below so many others is packed as nil, which also ends a cycle. */
+  /** The nesting depth beyond which a table is packed as nil, which also terminates cycles. */
   private static final int MAX_PACKED_DEPTH = 16;
 
   private static final int MAX_UNPACKED_DEPTH = 1000;
@@ -158,7 +161,10 @@ final class MessagePackLibrary {
       this.at = at;
     }
 
-    /** Reads one whole value. It does not recurse, which could overflow the thread's stack. */
+    /**
+     * Reads one complete value. An explicit stack is used, because recursion could overflow the
+     * thread's stack.
+     */
     Object read() {
       Object result = begin();
       while (!open.isEmpty()) {
@@ -177,7 +183,10 @@ final class MessagePackLibrary {
       return result;
     }
 
-    /** A table is still empty, and is filled while it is open. */
+    /**
+     * Starts reading the next value. An array or map is returned as an empty table, and pushed onto
+     * the stack to be filled later.
+     */
     private Object begin() {
       arguments.budget().step(3);
       if (open.size() > MAX_UNPACKED_DEPTH) {
@@ -234,7 +243,7 @@ final class MessagePackLibrary {
     }
   }
 
-  /** A table that is being unpacked. Of a map, keys and values both count. */
+  /** A table that is being unpacked. In a map, keys and values each count as one item. */
   private static final class OpenTable {
     final LuaTable table;
     final boolean isMap;

@@ -14,14 +14,20 @@ import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The table {@code redis}. */
+/**
+ * Implements the Lua library {@code redis}, through which scripts call commands. Work is charged to
+ * the script's {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class RedisLibrary {
   private static final int COMMAND_STEPS = 40;
   private static final String WRONG_ARGUMENTS = "ERR wrong number or type of arguments";
 
   private RedisLibrary() {}
 
-  /** What there is both while a library is loaded and while a script runs. */
+  /**
+   * Returns the members that are available both while a function library is loaded and while a
+   * script runs.
+   */
   static LibraryTable common(LuaBudget budget, RedisRelease release) {
     return new LibraryTable(budget)
         .function("log", RedisLibrary::log)
@@ -83,7 +89,8 @@ final class RedisLibrary {
       String text =
           switch (arguments.get(n)) {
             case String string -> string;
-            // Redis 7.2 has fewer digits, but they may name a member that a script has stored.
+            // Redis 7.2 prints fewer digits, but the 17-digit text may identify a member that a
+            // script has already stored.
             case Double number -> LuaNumbers.general(number, 17, arguments.budget());
             default ->
                 throw error(
@@ -118,7 +125,10 @@ final class RedisLibrary {
     return arguments.machine().counted(ScriptText.sha1(bytes));
   }
 
-  /** Writes nothing, because a run may be repeated or discarded, and must leave no trace. */
+  /**
+   * Validates the arguments of {@code redis.log} but logs nothing, because a script may be rerun or
+   * its run discarded, and so must have no side effects.
+   */
   private static Object log(LuaArguments arguments) {
     if (arguments.count() < 2) {
       throw error(arguments, "redis.log() requires two arguments or more.");
@@ -146,7 +156,10 @@ final class RedisLibrary {
     return NONE;
   }
 
-  /** Changes nothing, because every write is replicated. */
+  /**
+   * Validates the argument of {@code redis.set_repl} but has no effect, because every write is
+   * replicated.
+   */
   private static Object setRepl(LuaArguments arguments) {
     if (arguments.count() != 1) {
       throw error(arguments, "redis.set_repl() requires two arguments.");

@@ -11,7 +11,10 @@ import dev.flotilla.redis.resp.RespVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Converts replies to Lua values and back, by Redis's rules. */
+/**
+ * Converts Redis replies to Lua values and back, following Redis's conversion rules. Work is
+ * charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class ReplyConversion {
   private static final int MAX_DEPTH = 128;
   private static final int REPLY_BYTES = 32;
@@ -58,7 +61,10 @@ final class ReplyConversion {
     return table;
   }
 
-  /** The table of an error whose first word is its code. A single word gets the code ERR. */
+  /**
+   * Returns the Lua error table for a message whose first word is the error code. A single-word
+   * message gets the code ERR.
+   */
   static LuaTable codedError(LuaBudget budget, String text) {
     budget.allocateString(text.length());
     String whole = ScriptText.terminated(text);
@@ -97,7 +103,10 @@ final class ReplyConversion {
     return table;
   }
 
-  /** Converts a script's result. No metamethod runs, and the reply counts as memory. */
+  /**
+   * Converts a script's result to a reply. Metamethods are not invoked, and the reply counts
+   * against the script's memory limit.
+   */
   static Reply toReply(ScriptRun run, Object value) {
     return toReply(run, value, 0);
   }
@@ -149,7 +158,7 @@ final class ReplyConversion {
     return Reply.array(items);
   }
 
-  /** The protocol has room for exactly three bytes. */
+  /** Pads or truncates the format of a verbatim string to the three bytes that RESP3 requires. */
   private static String threeLetters(String format) {
     char[] letters = new char[3];
     for (int i = 0; i < letters.length; i++) {

@@ -7,34 +7,47 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All that a script can reach outside itself. */
+/**
+ * The interface through which a sandboxed Lua script reaches the database. Scripts execute
+ * optimistically, so one call may be run several times. A script's CPU budget is measured in steps,
+ * each worth about one VM instruction.
+ */
 public interface ScriptHost {
   /** Runs a command. An error is returned, not thrown. */
   Reply call(List<ByteString> command);
 
-  /** Whether the caller may run a command, or null if there is no such command. */
+  /** Returns whether the caller may run a command, or null if there is no such command. */
   @Nullable Boolean permits(List<ByteString> command);
 
-  /** The steps that the commands have cost so far. */
+  /** Returns the number of steps that the script's commands have cost so far. */
   long commandSteps();
 
-  /** Seeds {@code math.random}. It is the same in each repetition of a run. */
+  /** Returns the seed for {@code math.random}, which is the same each time the call is rerun. */
   long seed();
 
-  /** Whether the run has met an unread key, and now only serves to find further ones. */
+  /**
+   * Returns whether the run has accessed a key that is not loaded. Its result will then be
+   * discarded, and it continues only to discover further keys to load.
+   */
   boolean isDiscarded();
 
-  /** Whether the run shares its thread with others that must not wait for long. */
+  /**
+   * Returns whether the run must finish quickly, because it shares its thread with other short
+   * work.
+   */
   boolean mustBeBrief();
 
-  /** The release that {@code redis.REDIS_VERSION} names. */
+  /** Returns the Redis release that {@code redis.REDIS_VERSION} reports. */
   RedisRelease release();
 
   default JobLimits limits() {
     return JobLimits.ORDINARY;
   }
 
-  /** The size of the data that the script works on, which earns it steps. It takes linear time. */
+  /**
+   * Returns the size of the data that the script works on, by which its step limit grows. Computing
+   * the size takes linear time.
+   */
   default long dataBytes() {
     return 0;
   }

@@ -21,31 +21,45 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a script, with everything that the script can change. */
+/**
+ * A single run of a Redis script or function, with all the state that the script can change. Work
+ * is charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction. A run
+ * that accesses a key which is not loaded sees the key as absent, and is <i>discarded</i>: it
+ * continues only to discover further keys, and is repeated once they are loaded.
+ */
 public final class ScriptRun extends LuaMachine {
-  /** The most values that one call of a library may return, as in Redis. */
+  /** The maximum number of values that a library function may return, as in Redis. */
   static final int MAX_RESULTS = 7999;
 
-  /** Leaves smaller numbers to the objects of the libraries. */
+  /** The start of the object IDs of a run. Lower IDs belong to the shared library objects. */
   private static final int FIRST_ID = 0x10000;
 
-  /** A script that waits for a key which only seems absent would use all its steps in vain. */
+  /**
+   * The steps left to a discarded run. A script that busy-waits for a key which only appears absent
+   * would otherwise waste its whole budget.
+   */
   private static final long STEPS_ONCE_DISCARDED = 1_000_000;
 
-  /** Some milliseconds, and at most 16 MiB of memory, because each 64 bytes take a step. */
+  /**
+   * The step limit on a thread for short work. The limit amounts to a few milliseconds, and to at
+   * most 16 MiB of memory, because every 64 allocated bytes cost a step.
+   */
   private static final long STEPS_OF_BRIEF_RUN = 250_000;
 
-  /** Arguments beyond so many bytes are copied only when read, so that they are not held twice. */
+  /**
+   * The total size of the arguments that are copied to Lua strings eagerly. Further arguments are
+   * copied only when read, so that they are not kept in memory twice.
+   */
   private static final int COPIED_ARGUMENT_BYTES = 8 << 20;
 
   private static final LuaTable STRING_METATABLE;
   private static final Map<RedisRelease, LuaTable> GLOBALS = new EnumMap<>(RedisRelease.class);
 
-  /** All that a library sees while it registers its functions. */
+  /** The globals that are visible to a function library while it registers its functions. */
   private static final Map<RedisRelease, LuaTable> LOADING_GLOBALS =
       new EnumMap<>(RedisRelease.class);
 
-  /** {@code cjson.null}. */
+  /** The value of {@code cjson.null}. */
   static final LuaUserdata NULL;
 
   static {
@@ -86,7 +100,7 @@ public final class ScriptRun extends LuaMachine {
   RespVersion protocol = RespVersion.RESP2;
   private long commandSteps;
 
-  /** Null unless a library is registering its functions. */
+  /** The registry of the library that is currently registering its functions, or null. */
   @Nullable FunctionRegistry registry;
 
   /** The state of {@code math.random}, or -1 before its first use. */
@@ -98,9 +112,10 @@ public final class ScriptRun extends LuaMachine {
   }
 
   /**
-   * Runs a script. An error of the script is a reply, so that its earlier writes can stay.
+   * Runs a script. A Lua error is returned as an error reply rather than thrown, so that the
+   * script's earlier writes are kept.
    *
-   * @throws ScriptLimitException if it passes a limit
+   * @throws ScriptLimitException if the script exceeds a limit
    */
   public static Reply run(
       LuaCode code, String sha, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
@@ -118,10 +133,10 @@ public final class ScriptRun extends LuaMachine {
   }
 
   /**
-   * The functions that a library registers.
+   * Runs a library's top-level code, and returns the functions that it registers.
    *
-   * @throws CommandError if its code fails
-   * @throws ScriptLimitException if it passes a limit
+   * @throws CommandError if the code fails
+   * @throws ScriptLimitException if the code exceeds a limit
    */
   public static List<FunctionRegistry.Declaration> declarations(
       LuaCode library, boolean brief, RedisRelease release) {
@@ -136,9 +151,10 @@ public final class ScriptRun extends LuaMachine {
   }
 
   /**
-   * Runs a function like a script. Its library registers it anew, so no run leaves anything behind.
+   * Runs a function like a script. The library is loaded again for each call, so no state survives
+   * between calls.
    *
-   * @throws ScriptLimitException if it passes a limit
+   * @throws ScriptLimitException if the function exceeds a limit
    */
   public static Reply runFunction(
       LuaCode library,
@@ -182,7 +198,10 @@ public final class ScriptRun extends LuaMachine {
     return run;
   }
 
-  /** Runs a library's code. The functions that it makes see the usual globals afterwards. */
+  /**
+   * Runs a library's top-level code with restricted globals. The functions that it defines see the
+   * regular globals afterwards.
+   */
   private FunctionRegistry load(LuaCode library) {
     LuaTable forwarding =
         new LibraryTable(budget())
@@ -198,7 +217,7 @@ public final class ScriptRun extends LuaMachine {
     return functions;
   }
 
-  /** Freezes a table, in which it is an error to look for something that it lacks. */
+  /** Makes a table read-only, and makes reading a missing key an error. */
   private static LuaTable strict(LuaBudget budget, LuaTable table) {
     table.metatable(new LibraryTable(budget).function("__index", ScriptRun::unknown).frozen());
     return table.freeze();
@@ -222,7 +241,8 @@ public final class ScriptRun extends LuaMachine {
 
   private void hurryIfDiscarded() {
     if (host.isDiscarded()) {
-      // A large job must find hundreds of thousands of keys in a few runs.
+      // A script that runs as a large transaction must discover hundreds of thousands of keys in a
+      // few runs.
       budget().leaveAtMost(host.limits().isLarge() ? LuaBudget.BASE_STEPS : STEPS_ONCE_DISCARDED);
     }
   }
@@ -247,7 +267,8 @@ public final class ScriptRun extends LuaMachine {
     for (int i = 0; i < items.size(); i++) {
       ByteString item = items.get(i);
       bytes += item.size();
-      // A huge argument is copied once, because each further copy would count until a measurement.
+      // A huge argument is copied once, up front, because each copy made on access would count
+      // against the budget until live memory is next measured.
       boolean copies = bytes <= COPIED_ARGUMENT_BYTES || item.size() > COPIED_ARGUMENT_BYTES;
       list.set(i + 1, copies ? ReplyConversion.text(item, budget) : item);
     }

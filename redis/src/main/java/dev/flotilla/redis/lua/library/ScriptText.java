@@ -9,7 +9,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Converts between bytes and Lua's strings, which have one character for each byte. */
+/**
+ * Converts between bytes and Lua strings, which are represented as Java strings with one character
+ * per byte.
+ */
 public final class ScriptText {
   private ScriptText() {}
 
@@ -21,7 +24,7 @@ public final class ScriptText {
     return UnsafeByteOperations.unsafeWrap(text.getBytes(ISO_8859_1));
   }
 
-  /** The SHA-1 in lower-case hexadecimal digits, by which Redis names a script. */
+  /** Returns the SHA-1 hash in lower-case hexadecimal, by which Redis identifies a script. */
   public static String sha1(ByteString bytes) {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-1");
@@ -32,13 +35,13 @@ public final class ScriptText {
     }
   }
 
-  /** The text up to its first zero byte, where Redis's C code takes it to end. */
+  /** Returns the text up to its first zero byte, where Redis's C code would consider it to end. */
   static String terminated(String text) {
     int end = text.indexOf(0);
     return end < 0 ? text : text.substring(0, end);
   }
 
-  /** An error reply, which is one line. */
+  /** Returns an error reply with the text reduced to a single line. */
   public static Reply.Failure failure(String text) {
     return new Reply.Failure(line(terminated(text)));
   }

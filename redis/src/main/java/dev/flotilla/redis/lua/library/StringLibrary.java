@@ -15,7 +15,10 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 import java.util.function.IntUnaryOperator;
 
-/** The table {@code string}. */
+/**
+ * Implements the Lua 5.1 library {@code string} for Redis scripts. Work is charged to the script's
+ * {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class StringLibrary {
   private StringLibrary() {}
 
@@ -39,7 +42,7 @@ final class StringLibrary {
         .frozen();
   }
 
-  /** A position from 1, where a negative one counts from the end. */
+  /** Resolves a 1-based position, which counts from the end if it is negative. */
   private static long position(long given, String text) {
     return Math.max(0, given < 0 ? given + text.length() + 1 : given);
   }
@@ -96,7 +99,7 @@ final class StringLibrary {
     return new StringBuilder(copied(arguments)).reverse().toString();
   }
 
-  /** The first argument, after paying for a copy that is made byte by byte. */
+  /** Returns the first argument, after charging the budget for a byte-by-byte copy. */
   private static String copied(LuaArguments arguments) {
     String text = arguments.text(1);
     arguments.budget().step(text.length() / 4);
@@ -104,7 +107,10 @@ final class StringLibrary {
     return text;
   }
 
-  /** Only the signature of a compiled chunk, since nothing can load one, also in Redis. */
+  /**
+   * Implements {@code string.dump} by returning only the signature of a binary chunk. As in Redis,
+   * scripts cannot load binary chunks anyway.
+   */
   private static Object dump(LuaArguments arguments) {
     if (!(arguments.function(1) instanceof LuaClosure)) {
       throw arguments.error("unable to dump given function");
@@ -141,7 +147,10 @@ final class StringLibrary {
     return true;
   }
 
-  /** Java's own search can take quadratic time without a chance to end it. */
+  /**
+   * Finds a substring while charging the budget. {@code String.indexOf} can take quadratic time,
+   * and cannot be interrupted.
+   */
   private static int indexOf(String text, String part, int start, LuaBudget budget) {
     if (part.isEmpty()) {
       return start;

@@ -7,7 +7,10 @@ import dev.flotilla.redis.lua.vm.LuaTable;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The table {@code struct}, with the sizes and the byte order of x86-64. */
+/**
+ * Implements the Lua library {@code struct} (binary packing) for Redis scripts, with the native
+ * sizes and byte order of x86-64. An instance parses the format string of one call.
+ */
 final class StructLibrary {
   private static final int MAX_INTEGER_BYTES = 32;
 
@@ -17,7 +20,7 @@ final class StructLibrary {
   private boolean bigEndian;
   private int alignment = 1;
 
-  // The field that has been read last.
+  // The format character and the size of the current field.
   private char option;
   private int size;
 
@@ -126,7 +129,10 @@ final class StructLibrary {
     return (double) total;
   }
 
-  /** Reads the next field, and obeys the options before it. */
+  /**
+   * Advances to the next field of the format, applying any byte order and alignment options before
+   * it. Returns false at the end of the format.
+   */
   private boolean nextField() {
     while (at < format.length()) {
       option = format.charAt(at++);

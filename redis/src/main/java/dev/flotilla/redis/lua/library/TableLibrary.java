@@ -9,7 +9,10 @@ import dev.flotilla.redis.lua.vm.LuaFunction;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/** The table {@code table}. */
+/**
+ * Implements the Lua 5.1 library {@code table} for Redis scripts. Work is charged to the script's
+ * {@link LuaBudget} in steps, each worth about one VM instruction.
+ */
 final class TableLibrary {
   private TableLibrary() {}
 
@@ -132,7 +135,9 @@ final class TableLibrary {
     return NONE;
   }
 
-  /** Quicksort around a median of three, which leaves equal items in the same order as Redis. */
+  /**
+   * A median-of-three quicksort, which leaves equal items in the same order as Redis's Lua does.
+   */
   private record Sorting(LuaArguments arguments, LuaTable table, Object order) {
     void sort(int first, int last) {
       int low = first;
@@ -147,7 +152,7 @@ final class TableLibrary {
           return;
         }
         int split = partition(low, middle, high);
-        // Recursing only into the smaller part keeps the stack short.
+        // Recursing only into the smaller partition bounds the stack depth.
         if (split - low < high - split) {
           sort(low, split - 1);
           low = split + 1;

@@ -1,6 +1,7 @@
 /**
- * All that a script can name: Lua 5.1's libraries as Redis offers them, and Redis's own. The tables
- * are built once and frozen. What a script may change lives in its {@link ScriptRun}.
+ * The standard library of the Lua sandbox: the Lua 5.1 libraries as Redis provides them, and
+ * Redis's additions. The library tables are built once and are read-only. All state that a script
+ * can change belongs to its {@link ScriptRun}.
  */
 @NullMarked
 package dev.flotilla.redis.lua.library;

@@ -5,9 +5,15 @@ import java.util.ArrayDeque;
 import java.util.IdentityHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Adds up the memory that a script can still reach. */
+/**
+ * Measures the memory that a Lua script can still reach, like the mark phase of a tracing garbage
+ * collector. The traversal itself is charged to the script's CPU budget.
+ */
 final class LiveMemory {
-  /** A shorter string counts each time that it is reached, which is cheaper than remembering it. */
+  /**
+   * The length up to which a string is counted once per reference, which is cheaper than tracking
+   * its identity.
+   */
   private static final int SHORT_STRING = 64;
 
   private final LuaBudget budget;
@@ -23,12 +29,12 @@ final class LiveMemory {
     bytes += size;
   }
 
-  /** Takes a value, an array of values, a frame or compiled code. */
+  /** Marks a Lua value, an array of values, a frame or compiled code as reachable. */
   void reach(@Nullable Object value) {
     if (value == null
         || value == LuaValues.NIL
         || value instanceof Double
-        || value instanceof ByteString // an argument, which the job has paid for
+        || value instanceof ByteString // a script argument, accounted for elsewhere
         || value instanceof Boolean) {
       return;
     }
@@ -40,12 +46,12 @@ final class LiveMemory {
     }
   }
 
-  /** Charges for looking at so many references. */
+  /** Charges the budget for scanning the given number of references. */
   void visit(int references) {
     budget.step(references / 4);
   }
 
-  /** Takes an array that nothing else refers to. */
+  /** Counts an array that has no other references, and marks its elements as reachable. */
   void reachAll(Object[] values) {
     visit(values.length);
     bytes += (long) LuaTable.SLOT_BYTES * values.length;

@@ -4,7 +4,10 @@ import static dev.flotilla.redis.lua.vm.LuaValues.NIL;
 
 import java.util.Arrays;
 
-/** The arguments of a builtin, counted from 1, with Lua's conversions and errors. */
+/**
+ * The arguments of a call to a built-in Lua function. Indexes start at 1, and the accessors apply
+ * Lua's type coercions and raise Lua's standard argument errors.
+ */
 public final class LuaArguments {
   private final LuaMachine machine;
   private final Object[] values;
@@ -26,7 +29,7 @@ public final class LuaArguments {
     return values.length;
   }
 
-  /** The argument, or nil if there is none. */
+  /** Returns argument {@code n}, or nil if there is none. */
   public Object get(int n) {
     return n <= values.length ? values[n - 1] : NIL;
   }
@@ -68,7 +71,7 @@ public final class LuaArguments {
     return get(n) == NIL ? fallback : wide(n);
   }
 
-  /** The low 32 bits, as C takes them. */
+  /** Returns argument {@code n} truncated to its low 32 bits, like a cast in C. */
   public int integer(int n) {
     return (int) wide(n);
   }
@@ -97,7 +100,10 @@ public final class LuaArguments {
     }
   }
 
-  /** An error at the position of the builtin's caller. */
+  /**
+   * Returns an error whose message starts with the source position of the built-in function's
+   * caller.
+   */
   public LuaError error(String message) {
     return machine.error(1, message);
   }

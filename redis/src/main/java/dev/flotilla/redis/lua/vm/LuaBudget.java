@@ -4,23 +4,27 @@ import dev.flotilla.redis.lua.vm.ScriptLimitException.Resource;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the work and the memory of one run. It reads no clock, so a repeated run ends at the same
- * place.
+ * Meters and limits the CPU work and the memory of one run of a Lua script. Work is counted in
+ * <i>steps</i>: one step is one VM instruction, or about as much work in a library function. No
+ * clock is used, so a repeated run reaches its limit at the same point.
  *
- * <p>Memory is charged before it is taken. Garbage counts too, until the machine measures what is
- * still reachable, which it does at least whenever half of the remaining room has been used.
+ * <p>Memory is charged before it is allocated. Garbage stays charged until the VM measures the
+ * reachable memory, which it does at least whenever half of the remaining capacity has been used.
  */
 public final class LuaBudget {
-  /** A step is one instruction, or about as much work in a library. */
+  /** The initial step limit of a script. */
   public static final long BASE_STEPS = 10_000_000;
 
-  /** Enough for a few commands on each short member of a collection. */
+  /**
+   * The steps allowed per byte of the script's data, which is enough for a few commands on each
+   * short member of a collection.
+   */
   private static final long STEPS_PER_DATA_BYTE = 32;
 
   private static final long MAX_STEPS = 1_000_000_000;
   private static final long DEFAULT_MAX_BYTES = 64 << 20;
 
-  /** What a string takes besides its characters. */
+  /** The heap overhead of a string, in addition to its characters. */
   static final int STRING_BYTES = 40;
 
   private static final int BYTES_PER_STEP = 64;
@@ -37,7 +41,7 @@ public final class LuaBudget {
   private int lastId;
   private int measurements;
 
-  /** Makes a budget whose objects are numbered from after {@code lastId}. */
+  /** Creates a budget that assigns object IDs starting after {@code lastId}. */
   public LuaBudget(int lastId) {
     this.firstId = lastId + 1;
     this.lastId = lastId;
@@ -50,7 +54,10 @@ public final class LuaBudget {
     }
   }
 
-  /** Lets the limit of steps grow with the script's data, whose size is asked only at the limit. */
+  /**
+   * Lets the step limit grow with the size of the script's data. The supplier is called only when
+   * the current limit is reached.
+   */
   public void growStepsWith(LongSupplier data) {
     dataBytes = data;
   }
@@ -66,8 +73,10 @@ public final class LuaBudget {
   }
 
   /**
-   * @param shared whether the script's commands need the same memory, so that garbage must not
-   *     count for long
+   * Sets the memory limit.
+   *
+   * @param shared whether the script's Redis commands draw on the same memory, in which case
+   *     reachable memory is measured more often, so that garbage is not charged for long
    */
   public void limitMemory(long limitBytes, boolean shared) {
     maxBytes = limitBytes;
@@ -113,7 +122,10 @@ public final class LuaBudget {
     measurements++;
   }
 
-  /** Whether the measurement under way meets an object first. Those of libraries do not count. */
+  /**
+   * Marks an object, and returns whether the current measurement reaches it for the first time.
+   * Returns false for shared library objects, which are not charged.
+   */
   boolean mark(LuaObject object) {
     if (object.id < firstId || object.measured > measurements) {
       return false;

@@ -1,10 +1,13 @@
 package dev.flotilla.redis.lua.vm;
 
-/** A function of a library. */
+/** A built-in Lua function, which is implemented in Java. */
 public final class LuaBuiltin extends LuaFunction {
   private static final int BYTES = 128;
 
-  /** What the function does. It charges the budget for all work that grows with its input. */
+  /**
+   * The implementation of a built-in function, which must charge the script's {@link LuaBudget} for
+   * all work that grows with its input.
+   */
   @FunctionalInterface
   public interface Body {
     /** Returns one value, or an {@code Object[]} of several. */
@@ -14,7 +17,10 @@ public final class LuaBuiltin extends LuaFunction {
   final Body body;
   private final Object[] captured;
 
-  /** Makes a function whose body keeps the {@code captured} values alive. */
+  /**
+   * Creates a function. The {@code captured} values are those that the body retains, and they count
+   * as the script's live memory.
+   */
   public LuaBuiltin(LuaBudget budget, Body body, Object... captured) {
     super(budget, BYTES);
     this.body = body;

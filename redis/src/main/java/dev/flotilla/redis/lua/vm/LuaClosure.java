@@ -1,8 +1,14 @@
 package dev.flotilla.redis.lua.vm;
 
-/** A function written in Lua, with the variables of enclosing functions that it uses. */
+/**
+ * A function written in Lua, together with its upvalues (the captured variables of enclosing
+ * functions).
+ */
 public final class LuaClosure extends LuaFunction {
-  /** A variable that closures share. It is a register until its block ends. */
+  /**
+   * A variable that closures share. An open upvalue points to a register of a frame. When the
+   * variable's block ends, the upvalue is closed and holds the value itself.
+   */
   static final class Upvalue {
     Object[] slots;
     int index;
@@ -35,7 +41,7 @@ public final class LuaClosure extends LuaFunction {
     this.upvalues = upvalues;
   }
 
-  /** The function that runs a whole chunk. */
+  /** Returns the main function of a compiled chunk. */
   public static LuaClosure of(LuaBudget budget, LuaCode chunk, LuaTable globals) {
     return new LuaClosure(budget, chunk, new Upvalue[] {Upvalue.of(globals)});
   }
@@ -49,7 +55,7 @@ public final class LuaClosure extends LuaFunction {
       if (upvalue.slots.length == 1) {
         memory.reach(upvalue.get());
       } else {
-        // After an error or a yield it may keep all registers of its frame alive.
+        // After an error or a yield, an open upvalue may keep all registers of its frame alive.
         memory.reach(upvalue.slots);
       }
     }

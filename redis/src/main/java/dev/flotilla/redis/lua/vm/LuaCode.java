@@ -1,13 +1,16 @@
 package dev.flotilla.redis.lua.vm;
 
 /**
- * A compiled function, in the instructions of Lua 5.2. It never changes, so runs share it.
+ * A compiled Lua function (a prototype) in Lua 5.2 bytecode. Instances are immutable, and are
+ * shared between runs. The static methods decode the opcode and the operands A, B, C, Bx and sBx of
+ * an instruction.
  *
  * @param source the chunk's name, such as {@code @user_script}
- * @param lines the line of each instruction
- * @param fillsArg whether the local {@code arg} gets the further arguments, as it does in a
- *     variadic function that never uses {@code ...}. In any other it is nil
- * @param bytes about how much memory it takes, with the functions inside it
+ * @param lines the source line of each instruction
+ * @param fillsArg whether Lua 5.1's implicit local {@code arg} receives the variable arguments.
+ *     This is the case in a variadic function that never uses {@code ...}; otherwise {@code arg} is
+ *     nil.
+ * @param bytes the approximate heap size, including nested functions
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record LuaCode(
@@ -24,13 +27,16 @@ public record LuaCode(
     int registers,
     long bytes) {
 
-  /** An upvalue: a register of the enclosing function, or one of that function's upvalues. */
+  /**
+   * Describes the source of an upvalue: a register of the enclosing function, or one of that
+   * function's upvalues.
+   */
   record Capture(String name, boolean register, int index, boolean isGlobals) {}
 
-  /** A local variable, and the instructions during which it exists. */
+  /** A local variable, and the range of instructions in which it is in scope. */
   record Local(String name, int from, int until) {}
 
-  /** A chunk's name as error messages show it. */
+  /** Returns a chunk's name in the form that error messages show. */
   static String shortName(String source) {
     if (source.startsWith("@") || source.startsWith("=")) {
       return source.substring(1, Math.min(source.length(), 60));

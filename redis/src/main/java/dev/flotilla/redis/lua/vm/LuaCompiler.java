@@ -18,20 +18,26 @@ import org.luaj.vm2.Prototype;
 import org.luaj.vm2.compiler.LuaC;
 
 /**
- * Compiles Lua 5.1 with LuaJ, which is a compiler for Lua 5.2.
+ * Compiles Lua 5.1 source with LuaJ, which is a compiler for Lua 5.2.
  *
- * <p>LuaJ gets a copy of the source in which each name, string and number is a numbered
- * placeholder. So {@code goto} and {@code _ENV} are ordinary names, escapes keep their meaning, and
- * LuaJ neither folds constants with its own arithmetic nor meets the input on which its lexer never
- * ends.
+ * <p>LuaJ receives a rewritten source in which each name, string and number is replaced by a
+ * numbered placeholder. As a result, {@code goto} and {@code _ENV} are ordinary names, escapes keep
+ * their Lua 5.1 meaning, and LuaJ neither folds constants with its own arithmetic nor sees input on
+ * which its lexer loops forever.
  */
 public final class LuaCompiler {
   public static final int MAX_SOURCE_BYTES = 1 << 20;
 
-  /** LuaJ miscompiles a function with more than 262,143 constants. */
+  /**
+   * The token limit, which is needed because LuaJ miscompiles a function with more than 262,143
+   * constants.
+   */
   static final int MAX_TOKENS = 250_000;
 
-  /** LuaJ's time grows with the square of the jumps that wait for one target. */
+  /**
+   * The limit on branching keywords, which is needed because LuaJ takes quadratic time in the
+   * number of pending jumps to one target.
+   */
   static final int MAX_BRANCHES = 5000;
 
   private static final String SYMBOL_STARTS = "+-*/%^#=~<>(){}[];:,.";
@@ -47,8 +53,9 @@ public final class LuaCompiler {
   private final StringBuilder copy = new StringBuilder();
 
   /**
-   * In Lua 5.1, a variadic function has the local {@code arg} after its parameters. If the source
-   * has that name, the copy declares it as one more parameter.
+   * Whether the source uses the name {@code arg}. In Lua 5.1, a variadic function has an implicit
+   * local of that name after its parameters, so the rewritten source then declares it as an extra
+   * parameter.
    */
   private boolean namesArg;
 
@@ -59,9 +66,9 @@ public final class LuaCompiler {
   }
 
   /**
-   * Compiles source text. Compiled chunks are not accepted.
+   * Compiles source text. Binary chunks are not accepted.
    *
-   * @throws LuaError with Lua's message if the source is wrong or too large
+   * @throws LuaError with Lua's message if the source is invalid or too large
    */
   public static LuaCode compile(String source, String chunkName, LuaBudget budget) {
     return new LuaCompiler(source, chunkName).compile(budget);
@@ -91,7 +98,8 @@ public final class LuaCompiler {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (RuntimeException | StackOverflowError e) {
-      // LuaJ recurses once for each target of an assignment, and has no limit for them.
+      // LuaJ can overflow the stack, because it recurses once per target of an assignment without
+      // any limit.
       budget.step(e instanceof StackOverflowError ? LuaBudget.BASE_STEPS / 4 : 1000);
       int found = Arrays.binarySearch(starts, reading.position - 1);
       int last = found < 0 ? -found - 2 : found;
@@ -104,7 +112,9 @@ public final class LuaCompiler {
     return code;
   }
 
-  /** Returns where each token starts in the copy, and then where the copy ends. */
+  /**
+   * Builds the rewritten source. Returns the offset of each token in it, followed by its length.
+   */
   private int[] writeCopy(List<Token> tokens, int lines) {
     namesArg = tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
     int[] starts = new int[tokens.size() + 1];
@@ -122,7 +132,8 @@ public final class LuaCompiler {
         case NAME ->
             copy.append(token.value().equals("self") ? "self" : placeholder(token.value()));
         case STRING -> copy.append('"').append(placeholder(token.value())).append('"');
-        // After an operand a number is an error, whereas a string would be a call.
+        // Numbers normally become string placeholders. After an operand, a number must remain a
+        // syntax error, whereas a string would parse as a call.
         case NUMBER ->
             copy.append(
                 i > 0 && endsOperand(tokens.get(i - 1))
@@ -146,7 +157,10 @@ public final class LuaCompiler {
     return token.kind() != Kind.SYMBOL || token.is(")") || token.is("]") || token.is("}");
   }
 
-  /** LuaJ would skip control characters, and the first line if it starts with '#'. */
+  /**
+   * Returns the symbol, or "?" to force a syntax error where LuaJ would skip input: at control
+   * characters, and at a first line that starts with '#'.
+   */
   private String symbol(String text) {
     boolean known = text.length() > 1 || SYMBOL_STARTS.contains(text);
     return known && !(copy.isEmpty() && text.equals("#")) ? text : "?";
@@ -207,7 +221,7 @@ public final class LuaCompiler {
       locals[i] = new LuaCode.Local((String) original(local.varname), local.startpc, local.endpc);
       bytes += 72 + locals[i].name().length();
     }
-    // The chunk itself is variadic too, but has no parameter.
+    // The main chunk is variadic too, but has no parameters.
     boolean hasArg = namesArg && function.is_vararg != 0 && function.numparams > 0;
     return new LuaCode(
         chunkName,
@@ -230,7 +244,8 @@ public final class LuaCompiler {
       if (opcode == Lua.OP_VARARG) {
         return true;
       }
-      pc += opcode == Lua.OP_SETLIST && LuaCode.c(instructions[pc]) == 0 ? 1 : 0; // a plain number
+      // Skip the following word if it is an operand rather than an instruction.
+      pc += opcode == Lua.OP_SETLIST && LuaCode.c(instructions[pc]) == 0 ? 1 : 0;
     }
     return false;
   }
@@ -246,7 +261,7 @@ public final class LuaCompiler {
     Matcher error = LUAJ_ERROR.matcher(String.valueOf(cause.getMessage()));
     String at = name + ":" + line + ": ";
     if (!(cause instanceof org.luaj.vm2.LuaError) || !error.matches()) {
-      // LuaJ fails while it words the error for its limits on variables.
+      // LuaJ itself crashes while formatting the error for its limits on variables.
       return new LuaError(at + "function has more than 200 local variables or is too complex");
     }
     String problem = error.group(2).replace("<eos>", "<eof>");
@@ -259,11 +274,14 @@ public final class LuaCompiler {
     } else if (problem.startsWith("no visible label")) {
       problem = "no loop to break";
     }
-    // Lua takes a zero byte for no token at all.
+    // Lua treats a zero byte as no token, and omits the "near" clause.
     return new LuaError(at + problem + (near.equals("char(0)") ? "" : " near '" + near + "'"));
   }
 
-  /** Hands the copy to LuaJ. How far it has read tells the token at which it has failed. */
+  /**
+   * Feeds the rewritten source to LuaJ. After a syntax error, the read position identifies the
+   * offending token.
+   */
   private final class Reading extends InputStream {
     int position;
 

@@ -2,18 +2,21 @@ package dev.flotilla.redis.lua.vm;
 
 import org.jspecify.annotations.Nullable;
 
-/** A coroutine: frames that are put aside when it yields. */
+/**
+ * A Lua coroutine, implemented without a thread as a chain of call frames that is saved when the
+ * coroutine yields.
+ */
 public final class LuaCoroutine extends LuaObject {
   private static final int BYTES = 48;
 
-  /** What {@code coroutine.yield} returns to make the interpreter stop. */
+  /** The marker result with which {@code coroutine.yield} stops the interpreter. */
   record Yielded(Object values) {}
 
   private final LuaClosure body;
   private String status = "suspended";
   private int nesting;
 
-  /** Its own top frame while it is suspended, and that of its resumer while it runs. */
+  /** The coroutine's top frame while it is suspended, or its resumer's top frame while it runs. */
   private @Nullable LuaFrame parked;
 
   private @Nullable LuaCoroutine resumer;
@@ -27,7 +30,7 @@ public final class LuaCoroutine extends LuaObject {
     return machine.coroutine == null ? LuaValues.NIL : machine.coroutine;
   }
 
-  /** The result for a builtin that suspends the running coroutine. */
+  /** Returns the result that a built-in function must return to suspend the running coroutine. */
   public static Object suspend(LuaMachine machine, Object[] values) {
     if (machine.coroutine == null || machine.coroutine.nesting != machine.nesting) {
       throw new LuaError("attempt to yield across metamethod/C-call boundary");
@@ -39,7 +42,7 @@ public final class LuaCoroutine extends LuaObject {
     return machine.coroutine == this ? "running" : status;
   }
 
-  /** Returns what the coroutine yields or returns, or a {@link LuaError}. */
+  /** Resumes the coroutine. Returns the values that it yields or returns, or a {@link LuaError}. */
   public Object resume(LuaMachine machine, Object[] arguments) {
     if (!status.equals("suspended")) {
       return new LuaError("cannot resume " + status(machine) + " coroutine");

@@ -1,6 +1,9 @@
 package dev.flotilla.redis.lua.vm;
 
-/** An error that {@code pcall} can catch. */
+/**
+ * A Lua error, which carries an arbitrary Lua value and which a script can catch with {@code
+ * pcall}.
+ */
 public final class LuaError extends RuntimeException {
   private static final long serialVersionUID = 1;
 

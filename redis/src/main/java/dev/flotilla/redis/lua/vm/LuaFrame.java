@@ -7,7 +7,7 @@ import dev.flotilla.redis.lua.vm.LuaClosure.Upvalue;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A call that has not returned yet. */
+/** The activation record of a call to a Lua function or a built-in function. */
 final class LuaFrame {
   static final int BYTES = 80;
 
@@ -20,13 +20,16 @@ final class LuaFrame {
   int depth;
   Object[] varargs = NONE;
 
-  /** The instruction after the one that runs. */
+  /** The index of the next instruction. */
   int pc;
 
-  /** Whether Java waits for the results, and not the caller's next instruction. */
+  /** Whether the results are returned to Java code rather than to a calling Lua frame. */
   boolean returnsToJava;
 
-  /** The values of a call or of {@code ...} that the next instruction takes all of. */
+  /**
+   * The variable number of values that a call or {@code ...} has produced for the next instruction
+   * to consume.
+   */
   private Object[] spread = NONE;
 
   private int spreadAt;
@@ -37,7 +40,10 @@ final class LuaFrame {
     this.registers = registers;
   }
 
-  /** Stores {@code count} results from a register on. A negative count keeps all of them. */
+  /**
+   * Stores {@code count} results in consecutive registers. A negative count instead saves all
+   * results for the next instruction.
+   */
   void store(Object results, int register, int count) {
     if (count == 1) {
       registers[register] = LuaValues.first(results);
@@ -58,7 +64,10 @@ final class LuaFrame {
     store(results, LuaCode.a(call), LuaCode.c(call) - 1);
   }
 
-  /** Copies {@code count} values from a register on. A negative count takes all that were kept. */
+  /**
+   * Returns the values of {@code count} consecutive registers. A negative count returns the
+   * registers up to the saved results, followed by all of those results.
+   */
   Object[] take(int register, int count, LuaBudget budget) {
     if (count >= 0) {
       budget.step(count / 16);

@@ -1,6 +1,9 @@
 package dev.flotilla.redis.lua.vm;
 
-/** A function, written in Lua or in Java. */
+/**
+ * A Lua function value, which is either a closure written in Lua or a built-in function written in
+ * Java.
+ */
 public abstract sealed class LuaFunction extends LuaObject permits LuaClosure, LuaBuiltin {
   LuaFunction(LuaBudget budget, int bytes) {
     super(budget, bytes);

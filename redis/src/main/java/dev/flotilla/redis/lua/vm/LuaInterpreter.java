@@ -9,11 +9,13 @@ import java.util.Arrays;
 import org.luaj.vm2.Lua;
 
 /**
- * Runs instructions. A call from Lua to Lua takes no room on Java's stack, so a coroutine needs no
- * thread.
+ * The bytecode dispatch loop of the Lua VM. Calls between Lua functions do not use the Java stack,
+ * so coroutines need no threads. The short names follow Lua's conventions: {@code r} holds the
+ * registers, {@code k} holds the constants, and {@code a}, {@code b} and {@code c} are an
+ * instruction's operands.
  */
 final class LuaInterpreter {
-  /** Says that another frame is on top now. */
+  /** A sentinel result which indicates that a call or a return has changed the top frame. */
   private static final Object SWITCHED = new Object();
 
   private final LuaMachine machine;
@@ -214,7 +216,10 @@ final class LuaInterpreter {
     return outcome == (expected != 0) ? 0 : 1;
   }
 
-  /** Decodes a size that has three bits of mantissa and five of exponent. */
+  /**
+   * Decodes a table size hint in Lua's "floating point byte" format, with three bits of mantissa
+   * and five of exponent.
+   */
   private static int size(int packed) {
     return packed < 8 ? packed : ((packed & 7) + 8) << ((packed >> 3) - 1);
   }

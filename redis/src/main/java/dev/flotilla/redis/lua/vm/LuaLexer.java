@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Splits source into the tokens of Lua 5.1. */
+/** Splits Lua 5.1 source text into tokens. */
 final class LuaLexer {
   private static final int END = -1;
   private static final List<String> LONG_SYMBOLS = List.of("...", "..", "==", "~=", "<=", ">=");
@@ -22,7 +22,10 @@ final class LuaLexer {
     SYMBOL
   }
 
-  /** A token, with the line on which it ends. Its value is a string unless it is a number. */
+  /**
+   * A token, with its source offsets and the line on which it ends. The value is a {@code Double}
+   * for a number, and otherwise a {@code String}.
+   */
   record Token(Kind kind, Object value, int from, int to, int line) {
     boolean is(String symbol) {
       return kind == Kind.SYMBOL && value.equals(symbol);
@@ -50,7 +53,7 @@ final class LuaLexer {
     return tokens;
   }
 
-  /** The last line, once all tokens have been read. */
+  /** Returns the current line number, which is the last line once all tokens have been read. */
   int line() {
     return line;
   }
@@ -195,7 +198,10 @@ final class LuaLexer {
     return text.toString();
   }
 
-  /** Counts the equals signs after the bracket that comes next. */
+  /**
+   * Returns the level of the long bracket at the current position, which is its number of equals
+   * signs.
+   */
   private int level() {
     int level = 0;
     while (peek(level + 1) == '=') {

@@ -6,12 +6,19 @@ import java.util.Arrays;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of one run of one script. A library extends it with its own state for that run. */
+/**
+ * The state of the Lua VM for one run of a script: its call stack, globals and budget. A subclass
+ * adds the per-run state of the libraries. Work is charged to the script's {@link LuaBudget} in
+ * steps, each worth about one VM instruction.
+ */
 public class LuaMachine {
-  /** Calls that have not returned. */
+  /** The maximum depth of the Lua call stack. */
   public static final int MAX_DEPTH = 10_000;
 
-  /** Calls that take Java's stack: of metamethods, and through pcall, sort, gsub or resume. */
+  /**
+   * The maximum depth of the calls that use the Java stack: metamethods, and calls through pcall,
+   * sort, gsub or resume.
+   */
   public static final int MAX_NESTING = 200;
 
   private static final int ERROR_STEPS = 100;
@@ -48,7 +55,10 @@ public class LuaMachine {
     return operators;
   }
 
-  /** Calls a function and returns its results. After an error, the calls stay for its position. */
+  /**
+   * Calls a function and returns its results. After an error, the frames remain on the stack, so
+   * that the error's position can be reported.
+   */
   public final Object call(Object function, Object... arguments) {
     if (!(function instanceof LuaFunction)) {
       return call(
@@ -67,7 +77,7 @@ public class LuaMachine {
     return results;
   }
 
-  /** Like {@link #call}, but returns the {@link LuaError} in place of results if there is one. */
+  /** Calls a function like {@link #call}, but returns a {@link LuaError} instead of throwing it. */
   public final Object tryCall(Object function, Object... arguments) {
     LuaFrame caller = top;
     int level = nesting;
@@ -79,7 +89,10 @@ public class LuaMachine {
     }
   }
 
-  /** Runs Lua code while Java holds memory that no Lua value reaches, such as a buffer. */
+  /**
+   * Runs Lua code while Java holds charged memory that no Lua value references, such as a buffer.
+   * Live memory is not measured meanwhile, because the measurement would miss that memory.
+   */
   public final <T> T holdingMemory(Supplier<T> work) {
     unreachableHolders++;
     try {
@@ -101,7 +114,7 @@ public class LuaMachine {
     return metatable == null ? NIL : metatable.get(event);
   }
 
-  /** A number, or a string that reads as one. */
+  /** Converts a number or a numeric string to a number, and returns null for any other value. */
   public final @Nullable Double toNumber(Object value) {
     if (value instanceof String text) {
       budget.step(1 + text.length() / 2);
@@ -110,7 +123,7 @@ public class LuaMachine {
     return value instanceof Double number ? number : null;
   }
 
-  /** A string, or a number as a string. */
+  /** Converts a string or a number to a string, and returns null for any other value. */
   public final @Nullable String toText(Object value) {
     if (value instanceof Double number) {
       return counted(LuaNumbers.general(number, LuaNumbers.DIGITS, budget));
@@ -118,13 +131,19 @@ public class LuaMachine {
     return value instanceof String text ? text : null;
   }
 
-  /** Charges for a new string that cannot be much longer than one that has been paid for. */
+  /**
+   * Charges the budget for a string that has already been created, and returns the string. Use this
+   * only for strings that cannot be much longer than one that is already charged.
+   */
   public final String counted(String text) {
     budget.allocateString(text.length());
     return text;
   }
 
-  /** An error that starts with the position of a call. Level 0 runs, and level 1 has called it. */
+  /**
+   * Returns an error whose message starts with a source position. Level 0 is the running function,
+   * and level 1 is its caller.
+   */
   public final LuaError error(int level, String message) {
     LuaFrame frame = frameAt(level);
     if (frame != null && frame.function instanceof LuaClosure closure) {
@@ -134,7 +153,10 @@ public class LuaMachine {
     return new LuaError(counted(message));
   }
 
-  /** The chunk and line that the innermost Lua function has reached, as {@code @user_script:1}. */
+  /**
+   * Returns the current chunk and line of the innermost Lua function, such as
+   * {@code @user_script:1}.
+   */
   public final String position() {
     for (LuaFrame frame = top; frame != null; frame = frame.caller) {
       if (frame.function instanceof LuaClosure closure) {
@@ -223,7 +245,10 @@ public class LuaMachine {
     nesting = level;
   }
 
-  /** Stops counting garbage. Between two instructions, the frames reach all that is in use. */
+  /**
+   * Measures the reachable memory, so that garbage is no longer charged. Call this only between two
+   * instructions, when everything in use is reachable from the frames.
+   */
   final void measure() {
     if (unreachableHolders == 0) {
       LiveMemory memory = new LiveMemory(budget);

@@ -5,24 +5,30 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers to text and back, as C's {@code printf} and {@code strtod} do it. */
+/**
+ * Converts Lua numbers to and from text, with the same results as C's {@code printf} and {@code
+ * strtod}. Formatting is charged to the script's CPU budget.
+ */
 public final class LuaNumbers {
-  /** The significant digits of {@code tostring}. */
+  /** The number of significant digits that {@code tostring} prints. */
   public static final int DIGITS = 14;
 
   private LuaNumbers() {}
 
-  /** C's cast on x86-64, where all that does not fit becomes the smallest integer. */
+  /**
+   * Converts to an integer like a C cast on x86-64, where every out-of-range value becomes {@code
+   * Long.MIN_VALUE}.
+   */
   public static long truncate(double value) {
     return value < 0x1p63 ? (long) value : Long.MIN_VALUE;
   }
 
-  /** C's cast to an unsigned integer of 64 bits. */
+  /** Converts to an unsigned 64-bit integer like a C cast. */
   public static long truncateUnsigned(double value) {
     return value >= 0x1p63 ? truncate(value - 0x1p63) ^ Long.MIN_VALUE : truncate(value);
   }
 
-  /** The format {@code %.Ng}. */
+  /** Formats a number like {@code %.Ng}, where N is {@code digits}. */
   public static String general(double value, int digits, LuaBudget budget) {
     long whole = (long) value;
     if (whole == value && whole != 0 && Math.abs(value) < 1e17) {
@@ -35,7 +41,7 @@ public final class LuaNumbers {
     return general(value, digits, false, budget);
   }
 
-  /** The format {@code %.Ng}, or {@code %#.Ng} if trailing zeros are to stay. */
+  /** Formats a number like {@code %.Ng}, or like {@code %#.Ng} if trailing zeros are kept. */
   public static String general(double value, int digits, boolean zeros, LuaBudget budget) {
     if (!Double.isFinite(value)) {
       return notFinite(value);
@@ -54,7 +60,7 @@ public final class LuaNumbers {
     return sign(value) + shown.toPlainString() + (plain ? "" : suffix(exponent));
   }
 
-  /** The format {@code %.Ne}. */
+  /** Formats a number like {@code %.Ne}, where N is {@code decimals}. */
   public static String scientific(double value, int decimals, LuaBudget budget) {
     if (!Double.isFinite(value)) {
       return notFinite(value);
@@ -65,7 +71,7 @@ public final class LuaNumbers {
     return sign(value) + shown.toPlainString() + suffix(exponent);
   }
 
-  /** The format {@code %.Nf}. */
+  /** Formats a number like {@code %.Nf}, where N is {@code decimals}. */
   public static String fixed(double value, int decimals, LuaBudget budget) {
     if (!Double.isFinite(value)) {
       return notFinite(value);
@@ -96,12 +102,18 @@ public final class LuaNumbers {
     return Math.copySign(1, value) < 0 ? "-" : "";
   }
 
-  /** The sign of a NaN depends on the processor. On x86-64, that of 0/0 is negative. */
+  /**
+   * Formats an infinity or a NaN. The sign of a NaN depends on the CPU, so this always prints the
+   * negative NaN that 0/0 produces on x86-64.
+   */
   private static String notFinite(double value) {
     return Double.isNaN(value) ? "-nan" : sign(value) + "inf";
   }
 
-  /** The number that a whole string stands for. It may have spaces around it. */
+  /**
+   * Parses an entire string as a number, ignoring surrounding whitespace. Returns null if the
+   * string is not a number.
+   */
   public static @Nullable Double parse(String text) {
     int from = skipSpaces(text, 0);
     int to = endOfNumber(text, from);
@@ -110,7 +122,10 @@ public final class LuaNumbers {
     return to > from && whole ? valueOf(text, from, to) : null;
   }
 
-  /** Where the longest number ends that starts at {@code from}, or {@code from} if none does. */
+  /**
+   * Returns the end of the longest number that starts at {@code from}, or {@code from} if no number
+   * starts there.
+   */
   public static int endOfNumber(String text, int from) {
     int start = skipSign(text, from);
     int first = at(text, start) | 0x20;
@@ -129,7 +144,7 @@ public final class LuaNumbers {
     return end > start ? end : from;
   }
 
-  /** The value of what {@link #endOfNumber} has found. */
+  /** Returns the value of a number whose bounds were found by {@link #endOfNumber}. */
   public static double valueOf(String text, int from, int to) {
     int start = skipSign(text, from);
     double sign = text.charAt(from) == '-' ? -1 : 1;

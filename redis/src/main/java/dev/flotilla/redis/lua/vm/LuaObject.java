@@ -1,11 +1,20 @@
 package dev.flotilla.redis.lua.vm;
 
-/** A value that equals only itself: a table, a function, a coroutine or a userdata. */
+/**
+ * The base class of the Lua values that are compared by identity: tables, functions, coroutines and
+ * userdata.
+ */
 public abstract class LuaObject {
-  /** Stands for the address, and is the same in every repetition of a run. */
+  /**
+   * A deterministic substitute for the object's address, which is the same each time a script is
+   * rerun.
+   */
   final int id;
 
-  /** The last measurement of memory that has reached it. */
+  /**
+   * The number of the last {@link LiveMemory} measurement that reached this object, which serves as
+   * its mark bit.
+   */
   int measured;
 
   LuaObject(LuaBudget budget, int bytes) {
@@ -15,7 +24,10 @@ public abstract class LuaObject {
 
   abstract String type();
 
-  /** Names the size of this object and the values that it keeps alive. */
+  /**
+   * Reports the size of this object, and the values that it references, to a measurement of live
+   * memory.
+   */
   abstract void measure(LiveMemory memory);
 
   @Override

@@ -10,8 +10,9 @@ import static java.util.Objects.requireNonNull;
 import org.luaj.vm2.Lua;
 
 /**
- * Lua 5.1's operators, with their conversions, metamethods and errors. An {@code operand} says
- * where a value came from, as {@link LuaVariable} counts.
+ * Implements the operators of Lua 5.1, with their coercions, metamethods and errors. An {@code
+ * operand} parameter identifies the register, constant or upvalue that a value came from, so that
+ * {@link LuaVariable} can name it in an error message.
  */
 public final class LuaOperators {
   private static final int MAX_HANDLER_CHAIN = 100;
@@ -78,7 +79,7 @@ public final class LuaOperators {
     throw machine.error(0, "loop in settable");
   }
 
-  /** Returns the key if a table can have it. */
+  /** Returns the key if it is a valid table key, and raises a Lua error for nil and NaN. */
   public Object checkKey(Object key) {
     if (key == NIL) {
       throw machine.error(0, "table index is nil");
@@ -119,7 +120,7 @@ public final class LuaOperators {
     };
   }
 
-  /** C's {@code pow}, which differs from Java's where the base is 1 or -1. */
+  /** Computes C's {@code pow}, which differs from Java's when the base is 1 or -1. */
   public double power(double x, double y) {
     budget.step(8);
     return x == 1 || (x == -1 && Double.isInfinite(y)) ? 1 : StrictMath.pow(x, y);
@@ -145,7 +146,10 @@ public final class LuaOperators {
     };
   }
 
-  /** Joins registers from the right, and as many at once as are strings or numbers. */
+  /**
+   * Concatenates a range of registers from right to left, joining each run of strings and numbers
+   * in one operation.
+   */
   Object concatenate(Object[] registers, int from, int to) {
     int last = to;
     while (last > from) {
@@ -232,7 +236,7 @@ public final class LuaOperators {
     return a.compareTo(b);
   }
 
-  /** The function that stands in when something else is called. */
+  /** Returns the {@code __call} metamethod of a value that is called but is not a function. */
   LuaFunction callHandler(Object callee, int operand) {
     if (machine.metamethod(callee, "__call") instanceof LuaFunction handler) {
       return handler;

@@ -9,31 +9,38 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table. Its methods ignore metatables.
+ * A Lua table, made of an array part and a hash part. All accesses are raw: they ignore metatables.
+ * Work and memory are charged to the script's {@link LuaBudget}.
  *
  * <p>The array part grows by Lua 5.1's rule, because the length of a table with holes depends on
- * it. The other keys keep the order in which they were added.
+ * its size. The hash part keeps its keys in insertion order.
  */
 public final class LuaTable extends LuaObject {
-  /** A reference, and the number that it may point to. */
+  /** The estimated size of a reference plus the boxed number that it may point to. */
   static final int SLOT_BYTES = 28;
 
   private static final int BYTES = 112;
   private static final int LINK_BYTES = 8;
   private static final int[] NO_LINKS = {};
 
-  /** Null in a frozen table, which runs on several threads may share. */
+  /**
+   * The budget to charge, or null if the table is frozen (read-only). Scripts on several threads
+   * may share a frozen table.
+   */
   private @Nullable LuaBudget budget;
 
   private @Nullable LuaTable metatable;
   private Object[] array = NONE;
 
-  // A removed entry keeps its key and has the value nil, so that a traversal can go on from it.
+  // A removed entry keeps its key with the value nil, so that a traversal can continue from it.
   private Object[] keys = NONE;
   private Object[] values = NONE;
   private int entries;
 
-  /** The first entry of each bucket, then the successor of each entry. Both count from 1. */
+  /**
+   * The hash chains: the first entry of each bucket, followed by the successor of each entry.
+   * Indexes are 1-based, and 0 ends a chain.
+   */
   private int[] links = NO_LINKS;
 
   public LuaTable(LuaBudget budget) {
@@ -46,7 +53,11 @@ public final class LuaTable extends LuaObject {
     resize(arraySize, otherKeys);
   }
 
-  /** A frozen copy of this frozen table, in which some of its keys have other values. */
+  /**
+   * Returns a frozen copy of this frozen table, with new values for some of its existing keys.
+   *
+   * @param selfKey the key whose value becomes the copy itself, such as {@code _G}
+   */
   public LuaTable with(LuaBudget owner, String selfKey, Object... keysAndValues) {
     LuaTable copy = new LuaTable(owner).freeze();
     copy.metatable = metatable;
@@ -98,7 +109,7 @@ public final class LuaTable extends LuaObject {
     }
   }
 
-  /** Stores a value. The key is neither nil nor NaN. */
+  /** Stores a value. The key must be neither nil nor NaN. */
   public void set(Object key, Object value) {
     writable();
     int index = arrayIndex(key);
@@ -117,7 +128,10 @@ public final class LuaTable extends LuaObject {
     }
   }
 
-  /** The result of {@code #}: an index whose value is not nil while the next one's is, or 0. */
+  /**
+   * Returns the result of Lua's {@code #} operator: the index of a non-nil value that is followed
+   * by nil, or 0.
+   */
   public int length() {
     int present = 0;
     int absent = array.length;
@@ -145,7 +159,10 @@ public final class LuaTable extends LuaObject {
     return present;
   }
 
-  /** The first position from this one on that has a value, or -1. Positions start at 0. */
+  /**
+   * Returns the first traversal position at or after {@code position} that has a value, or -1 if
+   * there is none. Positions start at 0, and cover the array part and then the hash part.
+   */
   public int advance(int position) {
     int end = array.length + entries;
     int at = position;
@@ -156,7 +173,7 @@ public final class LuaTable extends LuaObject {
     return at < end ? at : -1;
   }
 
-  /** The position of a key, or -1. */
+  /** Returns the traversal position of a key, or -1 if the table has no entry for it. */
   public int positionOf(Object key) {
     int index = arrayIndex(key);
     if (index > 0 && index <= array.length) {
@@ -174,7 +191,10 @@ public final class LuaTable extends LuaObject {
     return loaded(storedAt(position));
   }
 
-  /** A value that was stored as a {@link ByteString} becomes a new string each time it is read. */
+  /**
+   * Converts a stored value to a Lua value. A {@link ByteString} becomes a new string each time it
+   * is read.
+   */
   private Object loaded(Object stored) {
     if (stored instanceof ByteString bytes) {
       writable().allocateString(bytes.size());
@@ -187,7 +207,10 @@ public final class LuaTable extends LuaObject {
     return position < array.length ? array[position] : values[position - array.length];
   }
 
-  /** Makes the array part at least so large, as a constructor does for its items. */
+  /**
+   * Grows the array part to at least the given size, as needed for the items of a Lua table
+   * constructor.
+   */
   void reserve(int arraySize) {
     if (arraySize > array.length) {
       resize(arraySize, keys.length);
@@ -203,7 +226,8 @@ public final class LuaTable extends LuaObject {
     if (entries == 0) {
       return -1;
     }
-    // Long keys and colliding ones cost steps, so that a script cannot make each lookup slow.
+    // Long or colliding keys are charged to the step budget, so that a script cannot evade its
+    // limit with slow lookups.
     int cost = key instanceof String text ? text.length() / 64 : 0;
     int probes = 0;
     for (int at = links[bucket(key)]; at != 0; at = links[keys.length + at - 1]) {
@@ -221,7 +245,7 @@ public final class LuaTable extends LuaObject {
     int hash =
         switch (key) {
           case String text -> text.hashCode();
-          case Double number -> Double.hashCode(number + 0.0); // -0 and 0 are one key.
+          case Double number -> Double.hashCode(number + 0.0); // -0 and 0 are the same key.
           case LuaObject object -> object.id;
           default -> LuaValues.isTrue(key) ? 1 : 0;
         };
@@ -241,7 +265,10 @@ public final class LuaTable extends LuaObject {
     links[bucket] = ++entries;
   }
 
-  /** Gives the array part the largest power of two as its size that it fills by more than half. */
+  /**
+   * Resizes the table to fit a new key. Unless dropping removed entries frees enough space, the
+   * array part's size becomes the largest power of two at which it is more than half full.
+   */
   private void makeRoom(int newIndex) {
     int others = 1;
     for (int i = 0; i < entries; i++) {
@@ -316,7 +343,7 @@ public final class LuaTable extends LuaObject {
     return count;
   }
 
-  /** The exponent of the smallest array that has the index, or 32 if none has it. */
+  /** Returns the base-2 logarithm of the index, rounded up, or 32 if the index is not positive. */
   private static int magnitude(int index) {
     return index > 0 ? 32 - Integer.numberOfLeadingZeros(index - 1) : 32;
   }

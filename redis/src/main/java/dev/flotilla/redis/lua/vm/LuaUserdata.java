@@ -1,6 +1,6 @@
 package dev.flotilla.redis.lua.vm;
 
-/** A value without content, such as {@code cjson.null}. */
+/** A Lua userdata value that has an identity but no content, such as {@code cjson.null}. */
 public final class LuaUserdata extends LuaObject {
   public LuaUserdata(LuaBudget budget) {
     super(budget, 16);

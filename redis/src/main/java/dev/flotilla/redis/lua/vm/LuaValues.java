@@ -1,6 +1,10 @@
 package dev.flotilla.redis.lua.vm;
 
-/** What all Lua values have in common. */
+/**
+ * Constants and helpers for Lua values, which are represented as {@link String}, {@link Double},
+ * {@link Boolean}, {@link LuaObject} or {@link #NIL}. A function's results are either a single
+ * value or an {@code Object[]}.
+ */
 public final class LuaValues {
   public static final Object NIL = Nil.NIL;
 
@@ -27,12 +31,12 @@ public final class LuaValues {
     };
   }
 
-  /** Compares without metamethods. */
+  /** Returns whether two values are equal, ignoring metamethods. */
   public static boolean same(Object a, Object b) {
     return a instanceof Double x ? b instanceof Double y && (double) x == (double) y : a.equals(b);
   }
 
-  /** The first of a function's results, or nil. */
+  /** Returns the first of a function's results, or nil if there are none. */
   public static Object first(Object results) {
     if (results instanceof Object[] all) {
       return all.length == 0 ? NIL : all[0];
@@ -40,7 +44,7 @@ public final class LuaValues {
     return results;
   }
 
-  /** A function's results, with another value before them. */
+  /** Returns {@code value} followed by a function's results. */
   public static Object[] prepend(Object value, Object results) {
     Object[] rest = all(results);
     Object[] joined = new Object[rest.length + 1];

@@ -4,18 +4,24 @@ import org.jspecify.annotations.Nullable;
 import org.luaj.vm2.Lua;
 
 /**
- * Where a value came from, for error messages.
+ * The Lua variable that a value came from, recovered from the bytecode for use in error messages.
  *
  * @param kind "local", "global", "field", "upvalue" or "method"
  */
 record LuaVariable(String kind, String name) {
-  /** Operands are registers, then constants, then upvalues from here on. */
+  /**
+   * The operand number of the first upvalue. Registers are numbered first, then constants, then
+   * upvalues.
+   */
   static final int FIRST_UPVALUE = 2 * Lua.BITRK;
 
   /** An operand that has no name. */
   static final int UNNAMED = Lua.BITRK;
 
-  /** Names an operand of the instruction that a frame runs. */
+  /**
+   * Returns the variable behind an operand of the frame's current instruction, or null if it is
+   * unknown.
+   */
   static @Nullable LuaVariable of(@Nullable LuaFrame frame, int operand, LuaBudget budget) {
     if (frame == null || !(frame.function instanceof LuaClosure closure)) {
       return null;
@@ -27,7 +33,10 @@ record LuaVariable(String kind, String name) {
     return operand >= UNNAMED ? null : inRegister(code, frame.pc - 1, operand, budget);
   }
 
-  /** Names the function that a frame is calling. */
+  /**
+   * Returns the variable that holds the function that the frame is calling, or null if it is
+   * unknown.
+   */
   static @Nullable LuaVariable calledBy(@Nullable LuaFrame frame, LuaBudget budget) {
     if (frame == null || !(frame.function instanceof LuaClosure closure)) {
       return null;
@@ -74,7 +83,10 @@ record LuaVariable(String kind, String name) {
         kind, key >= 0 && code.constants()[key] instanceof String name ? name : "?");
   }
 
-  /** The last instruction before {@code end} that set a register, if all jumps are taken. */
+  /**
+   * Returns the index of the last instruction before {@code end} that sets the register, assuming
+   * that forward jumps are taken, or -1 if there is none.
+   */
   private static int lastWrite(LuaCode code, int end, int register) {
     int last = -1;
     for (int pc = 0; pc < end; pc++) {

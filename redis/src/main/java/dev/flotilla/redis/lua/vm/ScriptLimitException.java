@@ -1,10 +1,10 @@
 package dev.flotilla.redis.lua.vm;
 
-/** Ends a script that has passed a limit. Nothing in Lua can catch it. */
+/** Aborts a script that has exceeded a resource limit. Lua code cannot catch this exception. */
 public final class ScriptLimitException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** What the script has run out of. */
+  /** The resource that the script has exhausted. */
   public enum Resource {
     STEPS,
     MEMORY,
@@ -24,7 +24,7 @@ public final class ScriptLimitException extends RuntimeException {
     this.limit = limit;
   }
 
-  /** The limit with its unit, such as "200 nested calls". */
+  /** Returns the limit with its unit, such as "200 nested calls". */
   public String limit() {
     return limit;
   }
