@@ -18,20 +18,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a balancer.
  *
- * @param cluster one current member per group is enough; the balancer discovers the others
- * @param seeds the gRPC addresses of all known nodes, for when the groups have left those members
+ * @param cluster the initial layout (the groups, their members and the slot assignment); one
+ *     current member per group is enough, because the balancer discovers the others
+ * @param seeds the gRPC addresses of all known nodes, which are used if the members in {@code
+ *     cluster} are out of date
  * @param self the name and the addresses that the balancer registers
- * @param http its credentials are also used for connections to nodes, and closed with the balancer
- * @param etcd the ports for etcd's clients, one for each namespace
- * @param redis the port for Redis's clients; null = none
- * @param access users and roles; null = those in the cluster
- * @param jwt the trusted issuer of JSON Web Tokens; null = none
- * @param auditSink where lines of the audit log go
- * @param localNodes nodes for fault injection; null = none
- * @param grafana URL of the Grafana dashboards; null = none
- * @param network event loops to share; null = the balancer creates its own
- * @param eventLoops that serve connections; it shares none if they are several
- * @param cacheBytes the heap for cached records
+ * @param http the HTTP port; its credentials are also used for connections to nodes, and are closed
+ *     with the balancer
+ * @param etcd the ports of the etcd API, one for each namespace (an independent etcd keyspace)
+ * @param redis the port of the Redis API, or null if there is none
+ * @param access the source of users and roles, or null to use those stored in the cluster
+ * @param jwt the trusted issuer of JSON Web Tokens, or null if there is none
+ * @param auditSink receives the lines of the audit log
+ * @param localNodes the nodes that are available for fault injection, or null if there are none
+ * @param grafana the URL of the Grafana dashboards, or null if there is none
+ * @param process registers the metrics of the process
+ * @param network existing event loops to share, or null to create new ones
+ * @param eventLoops the number of event loops that serve connections; if it exceeds one, {@code
+ *     network} is ignored
+ * @param cacheBytes the heap size of the record cache
  */
 public record BalancerOptions(
     Layout cluster,

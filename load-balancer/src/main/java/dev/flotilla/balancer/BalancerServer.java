@@ -83,11 +83,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running balancer. A process may run several. */
+/**
+ * A running balancer. This class wires together the router, admission control and the HTTP, etcd
+ * and Redis servers, and closes them in reverse order. The components follow the metadata group for
+ * changes to the layout (the groups, their members and the slot assignment) and to the feature
+ * level (the cluster-wide format version). A process may run several balancers.
+ */
 public final class BalancerServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerServer.class);
 
-  /** Shorter than the three seconds after which the dashboard marks its data as stale. */
+  /**
+   * The timeout for polling the nodes' status, which is shorter than the three seconds after which
+   * the dashboard marks its data as stale.
+   */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Duration READY_CHECK = Duration.ofSeconds(2);
@@ -102,10 +110,10 @@ public final class BalancerServer implements AutoCloseable {
   }
 
   /**
-   * Binds and serves. Does not wait for nodes: {@code /readyz} reports when every group has a
-   * leader.
+   * Binds the ports and starts serving. Does not wait for the nodes: {@code /readyz} reports when
+   * every group has a leader.
    *
-   * @throws IOException when the address cannot be bound; the message names it
+   * @throws IOException if an address cannot be bound; the message names the address
    */
   public static BalancerServer start(BalancerOptions options) throws IOException {
     Deque<Runnable> closers = new ArrayDeque<>();
@@ -118,7 +126,9 @@ public final class BalancerServer implements AutoCloseable {
   }
 
   /**
-   * @param closers receives the actions that close resources, the last opened first
+   * Starts all components.
+   *
+   * @param closers a stack onto which each resource's close action is pushed
    */
   private static BalancerServer start(BalancerOptions options, Deque<Runnable> closers)
       throws IOException {
@@ -152,7 +162,8 @@ public final class BalancerServer implements AutoCloseable {
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
             requests,
             Coordinator::new);
-    // Transactions end their locks after their answers, and need the connections for that.
+    // Transactions release their locks after responding, so let them finish before the connections
+    // close.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     CacheLoops loops =
@@ -175,7 +186,7 @@ public final class BalancerServer implements AutoCloseable {
     registerVersion(registry, options.version());
     options.process().bindTo(registry);
     TaskMetrics.register(Tasks.PROCESS, registry.getPrometheusRegistry(), Labels.EMPTY);
-    // The first request then finds known leaders and open streams.
+    // Discover the leaders and open the streams before the first request arrives.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
     List<String> seeds = options.seeds();
@@ -260,12 +271,12 @@ public final class BalancerServer implements AutoCloseable {
                 : () -> RedisOptions.staleMillis(router.distanceNanos()));
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("web").factory());
-    closers.push(threads::shutdownNow); // interrupts requests that still wait
+    closers.push(threads::shutdownNow); // Interrupts requests that are still waiting.
     BalancerWeb application =
         new BalancerWeb(new WebServices(router, gate, feeds, operator, registry), threads);
     closers.push(application::close);
     if (options.redis() != null && options.redis().sentinel() != null) {
-      ClassPreloader.preloadCommandPath(); // before /readyz can answer
+      ClassPreloader.preloadCommandPath(); // Must finish before /readyz can report readiness.
     }
     WebServer web =
         WebServer.start(options.http(), application.routes(), application, gate, network, registry);
@@ -290,7 +301,8 @@ public final class BalancerServer implements AutoCloseable {
       EtcdServer server =
           EtcdServer.start(etcd.http(), services, services.definitions(), gate, network, registry);
       closers.push(server::close);
-      closers.push(services::close); // before the server, because watches do not end by themselves
+      // Closed before the server, because watches stay open until they are cancelled.
+      closers.push(services::close);
     }
     if (options.redis() != null) {
       RedisHost host =
@@ -307,7 +319,8 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(
           RedisPort.start(options.redis(), host, loops.all(), registry).withRandomIds()::close);
     }
-    // Closed before the server, which would otherwise wait for their open streams.
+    // The watch and the feeds are closed before the server, which would otherwise wait for their
+    // open streams.
     closers.push(watch::close);
     closers.push(feeds::close);
     if (membership != null) {
@@ -329,8 +342,9 @@ public final class BalancerServer implements AutoCloseable {
   }
 
   /**
-   * Starts Spring's context a little after every group has a leader, unless a request has started
-   * it. Earlier it would take the processor from nodes that start on the same machine.
+   * Starts the Spring context shortly after every group has a leader, or after the last check,
+   * unless a request has already started the context. An earlier start would take CPU time from
+   * nodes that are starting on the same machine.
    */
   private static void startWhenReady(
       BalancerWeb application, Router router, ThreadTimer timer, int checksLeft) {
@@ -346,7 +360,10 @@ public final class BalancerServer implements AutoCloseable {
         });
   }
 
-  /** It has a thread of its own, so that summing up delays no request's timer. */
+  /**
+   * Creates the collector of load statistics. The collector gets a dedicated thread, so that
+   * aggregation does not delay request timers.
+   */
   private static ClusterLoad load(
       Router router, Optional<MetaStore> meta, Network network, Deque<Runnable> closers) {
     ThreadTimer timer = new ThreadTimer("balancer-load");

@@ -3,9 +3,9 @@ package dev.flotilla.balancer;
 import dev.flotilla.balancer.http.HttpOptions;
 
 /**
- * The port for etcd's clients.
+ * The settings of one balancer port that serves the etcd API.
  *
- * @param group a group with one ordered keyspace
- * @param clientUrl where clients reach the port, such as {@code http://10.0.0.1:2379}
+ * @param group the id of the Raft group that stores all of this port's keys, in key order
+ * @param clientUrl the URL at which clients reach the port, such as {@code http://10.0.0.1:2379}
  */
 public record EtcdOptions(HttpOptions http, int group, String clientUrl) {}

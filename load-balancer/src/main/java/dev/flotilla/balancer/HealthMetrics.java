@@ -10,11 +10,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.ToIntFunction;
 
-/** Gauges of each node's health, as of this balancer's last poll. Thread-safe. */
+/**
+ * Exports gauges of each node's health, as of this balancer's last status poll. This class is
+ * thread-safe.
+ */
 final class HealthMetrics {
   private final Map<MultiGauge, ToIntFunction<HealthSummary>> gauges = new HashMap<>();
 
-  /** By the node's name. */
+  /** The latest health of each node, keyed by node name. */
   private volatile Map<String, HealthSummary> nodes = Map.of();
 
   HealthMetrics(MeterRegistry registry) {
@@ -34,7 +37,10 @@ final class HealthMetrics {
         MultiGauge.builder("flotilla_health_" + name).description(help).register(registry), value);
   }
 
-  /** The gauges read their values at each scrape, so only nodes that come or go change them. */
+  /**
+   * Adopts a new view of the cluster. The gauges read their values at each scrape, so the
+   * registrations change only when nodes are added or removed.
+   */
   synchronized void follow(ClusterView view) {
     Map<String, HealthSummary> newest = new HashMap<>();
     view.health()

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** Gauges of the groups that exist, and of the slots on their way between them. Thread-safe. */
+/**
+ * Exports gauges of the layout (the groups and their slots), of each group's circuit breaker, and
+ * of running moves (slot migrations). This class is thread-safe.
+ */
 final class LayoutMetrics {
   private final MeterRegistry registry;
   private final Supplier<List<CircuitBreaker>> breakers;
@@ -41,7 +44,10 @@ final class LayoutMetrics {
         .register(registry);
   }
 
-  /** The gauges read their values at each scrape, so only groups that come or go change them. */
+  /**
+   * Adopts a new layout. The gauges read their values at each scrape, so the registrations change
+   * only when groups are added or removed.
+   */
   synchronized void follow(Layout newest) {
     layout = newest;
     shares.register(rows(this::share));
@@ -77,7 +83,10 @@ final class LayoutMetrics {
   }
 
   /**
-   * @param progress empty while it is not known; the gauges are 0 then
+   * Registers the gauges of slot migrations.
+   *
+   * @param progress supplies the current progress, or empty if it is unknown, in which case the
+   *     gauges are 0
    */
   void showMoves(Supplier<Optional<Progress>> progress) {
     gauge(progress, "slots_left", "Slots that still have to move.", Progress::slotsLeft);

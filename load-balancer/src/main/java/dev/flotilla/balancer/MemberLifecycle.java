@@ -13,16 +13,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a balancer's membership, reports it in the status and the metrics, and ends it before the
- * ports close.
+ * Manages a balancer's membership: its lease-based registration in the metadata group, through
+ * which the balancers also elect a master for each Redis Sentinel name. Starts the membership,
+ * exposes it in the status and the metrics, and deregisters before the ports close.
  */
 final class MemberLifecycle implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberLifecycle.class);
 
-  /** When a whole cluster stops, {@code meta} may be gone already. */
+  /**
+   * The timeout for deregistering, which is short because the metadata group may already be down
+   * when the whole cluster stops.
+   */
   private static final long LEAVE_MILLIS = 500;
 
-  /** A handover of master names may have to wait for an election in {@code meta}. */
+  /**
+   * The timeout for deregistering if Sentinel master roles must be handed over, which may have to
+   * wait for an election in the metadata group.
+   */
   private static final long HANDOVER_MILLIS = 2_000;
 
   private final BalancerMembership membership;

@@ -9,7 +9,8 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics of each quota. They are those of the whole cluster, so all balancers show the same.
+ * Exports the metrics of each quota (a storage limit on a key prefix). The values are cluster-wide,
+ * so all balancers export the same values.
  */
 final class QuotaMetrics {
   private final PrometheusRegistry registry;
@@ -51,7 +52,10 @@ final class QuotaMetrics {
         .register(registry);
   }
 
-  /** Until every group has answered, a counter would be too low, and then seem to jump. */
+  /**
+   * Registers a counter. A quota is omitted until every group has reported its count, because a
+   * partial sum would be too low and then appear to jump.
+   */
   private void counter(String name, String help, ToDoubleFunction<QuotaStatus> value) {
     CounterWithCallback.builder()
         .name("flotilla_quota_" + name)

@@ -25,8 +25,9 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Metrics of the router. All meters of a group are registered when it appears: a counter that
- * appears with its first event has no rate for it.
+ * Records the router's events as Micrometer metrics. All meters of a group are registered as soon
+ * as the group is known, because Prometheus computes no rate for the first event of a counter that
+ * is created lazily.
  */
 public final class RequestMetrics implements RouterEvents {
   private static final Duration[] BUCKETS =
@@ -72,9 +73,9 @@ public final class RequestMetrics implements RouterEvents {
         .register(registry);
   }
 
-  /** Adds the meters of new groups, and removes those of groups that are gone. */
+  /** Registers the meters of new groups, and removes the meters of groups that no longer exist. */
   public synchronized void follow(Map<Integer, String> groupNames) {
-    // Removed first: a new group may have the name of one that is gone.
+    // Remove first, because a new group may reuse the name of a removed group.
     for (int id : List.copyOf(groups.keySet())) {
       GroupMeters gone = groupNames.containsKey(id) ? null : groups.remove(id);
       if (gone != null) {
@@ -187,7 +188,7 @@ public final class RequestMetrics implements RouterEvents {
   public void finished(Op op, GroupAnswer answer, long durationNanos) {
     count(op, answer);
     Timer duration = durations.get(op);
-    if (duration != null && op != Op.MVCC_WATCH) { // a long poll's duration is not latency
+    if (duration != null && op != Op.MVCC_WATCH) { // A long poll's duration is not latency.
       duration.record(durationNanos, TimeUnit.NANOSECONDS);
     }
   }
@@ -199,7 +200,8 @@ public final class RequestMetrics implements RouterEvents {
 
   private void count(Op op, GroupAnswer answer) {
     if (!durations.containsKey(op)) {
-      return; // a batch or a step, whose writes or transaction are counted
+      // Batches and transaction steps are counted through their writes or their transaction.
+      return;
     }
     increment(
         answer.group(),
@@ -212,12 +214,15 @@ public final class RequestMetrics implements RouterEvents {
     }
   }
 
-  /** Whether a long poll timed out without changes, which is not a failure. */
+  /** Returns whether a long poll timed out without changes, which is not a failure. */
   private static boolean isPollTimeout(Op op, KvAnswer.Failed answer) {
     return op == Op.MVCC_WATCH && answer.code() == FailureCode.TIMEOUT;
   }
 
-  /** Requests to unknown groups are not counted, because they have no group name. */
+  /**
+   * Increments one of a group's counters. Requests to unknown groups are not counted, because there
+   * is no group name for the label.
+   */
   private void increment(int group, Function<GroupMeters, @Nullable Counter> which) {
     GroupMeters meters = groups.get(group);
     Counter counter = meters == null ? null : which.apply(meters);

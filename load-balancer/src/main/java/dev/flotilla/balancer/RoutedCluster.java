@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The cluster around one etcd group, as this balancer sees it. */
+/**
+ * Gives the etcd API of one group access to the cluster that hosts the group, through this
+ * balancer's router and status monitor. The router's layout (its description of the groups) also
+ * supplies the feature level, the cluster-wide version that enables new formats.
+ */
 record RoutedCluster(
     Router router,
     ClusterWatch watch,

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** The metrics of each site. They are of the whole cluster, as this balancer sees it. */
+/**
+ * Exports the metrics of each site (data center). The values describe the whole cluster, as
+ * observed by this balancer.
+ */
 final class SiteMetrics {
   private final PrometheusRegistry registry;
   private final Supplier<List<Site>> sites;

@@ -8,11 +8,14 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 
-/** The metrics of a process's periodic tasks, for balancers and nodes. */
+/** Exports the failure metrics of a process's periodic tasks, on both balancers and nodes. */
 public final class TaskMetrics {
   private TaskMetrics() {}
 
-  /** Tasks come at any time, so each scrape lists them; Micrometer's counters cannot do that. */
+  /**
+   * Registers the metrics. Tasks can be created at any time, so Prometheus callbacks list them at
+   * each scrape, which Micrometer's counters cannot do.
+   */
   public static void register(Tasks tasks, PrometheusRegistry registry, Labels labels) {
     CounterWithCallback.builder()
         .name("flotilla_task_failures")

@@ -1,4 +1,7 @@
-/** The balancer: settings, start and shutdown. */
+/**
+ * A stateless routing proxy, called the balancer. This package contains the balancer's settings,
+ * startup, shutdown and cluster-level metrics.
+ */
 @NullMarked
 package dev.flotilla.balancer;
 

@@ -1,10 +1,13 @@
 package dev.flotilla.balancer.access;
 
-/** A change of users or roles was rejected and had no effect. */
+/** Signals that a change of users or roles was rejected and had no effect. */
 public final class AccessChangeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The texts match etcd's errors, because its clients compare them. */
+  /**
+   * The reason for the rejection. The texts match etcd's error messages, because etcd clients
+   * compare them.
+   */
   public enum Reason {
     USER_EXISTS("user name already exists"),
     NO_SUCH_USER("user name not found"),

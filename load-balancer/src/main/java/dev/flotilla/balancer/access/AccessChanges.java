@@ -14,14 +14,17 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Changes of users and roles, for {@link AccessSource#change}. They fail with {@link
- * AccessChangeException}.
+ * Creates the changes of users and roles that {@link AccessSource#change} applies. Each change is a
+ * pure function of the access table, and throws {@link AccessChangeException} if it is invalid.
  */
 public final class AccessChanges {
-  /** The table is one value of the store, and read whole after each change. */
+  /**
+   * The maximum size of the access table, which is stored as a single value and read in full after
+   * each change.
+   */
   private static final int MAX_BYTES = 1 << 20;
 
-  /** Two tokens allow rotation without downtime. */
+  /** The maximum number of tokens per user. Two tokens allow rotation without downtime. */
   private static final int MAX_TOKENS = 2;
 
   private AccessChanges() {}
@@ -35,7 +38,10 @@ public final class AccessChanges {
     };
   }
 
-  /** As {@link #enable}, with a token for the user {@code root}, who is added if there is none. */
+  /**
+   * Like {@link #enable}, but first adds a token hash for the user {@code root}, creating that user
+   * if necessary.
+   */
   public static UnaryOperator<AccessTable> enableWith(ByteString rootToken) {
     return table -> {
       boolean known = findUser(table, AccessRules.ROOT) >= 0;
@@ -158,7 +164,10 @@ public final class AccessChanges {
     };
   }
 
-  /** Denies mass deletion to an existing role, or lifts the denial. */
+  /**
+   * Denies mass deletion (flushes, prefix deletes and range deletes) to an existing role, or lifts
+   * the denial.
+   */
   public static UnaryOperator<AccessTable> denyMassDeletion(String name, boolean denied) {
     return changeRole(name, role -> role.setDenyMassDeletion(denied));
   }

@@ -28,7 +28,7 @@ public final class AccessControl {
   private final SecureRandom random = new SecureRandom();
   private final Sessions sessions = new Sessions(System::currentTimeMillis);
 
-  /** One thread, so that a brute-force attack uses at most one processor. */
+  /** Hashes passwords on a single thread, so that a brute-force attack uses at most one CPU. */
   private final Executor hashing =
       new ThreadPoolExecutor(
           0,
@@ -39,7 +39,9 @@ public final class AccessControl {
           Thread.ofPlatform().name("passwords").daemon().factory());
 
   /**
-   * @param jwt null = no JSON Web Tokens are accepted
+   * Creates an instance.
+   *
+   * @param jwt the verifier of JSON Web Tokens, or null if such tokens are not accepted
    */
   public AccessControl(AccessSource source, @Nullable JwtVerifier jwt) {
     this.source = source;
@@ -50,7 +52,7 @@ public final class AccessControl {
     return source.current();
   }
 
-  /** As {@link AccessSource#change}. */
+  /** Applies a change to the users and roles; see {@link AccessSource#change}. */
   public CompletableFuture<AccessTable> change(UnaryOperator<AccessTable> change) {
     return source.change(change);
   }
@@ -59,7 +61,10 @@ public final class AccessControl {
     return Tokens.create(random);
   }
 
-  /** Fails with {@link RejectedExecutionException} when the hashing queue is full. */
+  /**
+   * Hashes a password asynchronously. The future fails with {@link RejectedExecutionException} if
+   * the hashing queue is full.
+   */
   public CompletableFuture<PasswordHash> hash(String password) {
     return onHashingThread(() -> Passwords.hash(password, random));
   }
@@ -73,8 +78,9 @@ public final class AccessControl {
   }
 
   /**
-   * Returns a session token; empty for an unknown user or a wrong password. The user's token is
-   * also accepted as the password. Fails like {@link #hash}.
+   * Checks a password and returns a session token, or empty for an unknown user or a wrong
+   * password. The user's token is also accepted as the password. The future fails if the hashing
+   * queue is full, as with {@link #hash}.
    */
   public CompletableFuture<Optional<String>> logIn(String name, String password) {
     CompletableFuture<Void> keys = awaitKeys(password);
@@ -95,10 +101,10 @@ public final class AccessControl {
   }
 
   /**
-   * Authenticates credentials; empty when they are invalid.
+   * Authenticates credentials, and returns empty if they are invalid.
    *
-   * @param authorization as in HTTP's header of this name: {@code Bearer TOKEN}, {@code Basic} with
-   *     the token as password, or the token alone, as etcd's clients send it
+   * @param authorization the value of an HTTP Authorization header: {@code Bearer TOKEN}, {@code
+   *     Basic} with the token as password, or the bare token that etcd clients send
    */
   public Optional<Principal> identify(AccessRules rules, String authorization) {
     if (authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
@@ -113,11 +119,11 @@ public final class AccessControl {
   }
 
   /**
-   * Call it before {@link #identify}: a JSON Web Token may be signed with a key that its issuer has
-   * only just published.
+   * Refreshes the issuer's keys if the credentials are a JSON Web Token with an unknown signing
+   * key, which the issuer may have only just published. Call this method before {@link #identify}.
    *
-   * @return completes, never exceptionally, when the issuer's keys have been read again; null when
-   *     there is nothing to wait for
+   * @return a future that always completes normally after the refresh, or null if no refresh is
+   *     needed
    */
   public @Nullable CompletableFuture<Void> awaitKeys(String authorization) {
     return jwt == null || !authorization.contains(".")
@@ -138,7 +144,7 @@ public final class AccessControl {
     try {
       pair = ByteString.copyFrom(Base64.getDecoder().decode(encoded.strip())).toStringUtf8();
     } catch (IllegalArgumentException e) {
-      return Optional.empty(); // invalid base64
+      return Optional.empty(); // The credentials are not valid Base64.
     }
     int colon = pair.indexOf(':');
     return colon < 0

@@ -13,21 +13,27 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Users and roles, indexed for fast permission checks. Immutable. */
+/**
+ * An immutable snapshot of the users and roles, indexed for fast permission checks. Besides key
+ * ranges, a role grants a privilege level for cluster operations.
+ */
 public final class AccessRules {
-  /** The built-in role with all permissions. */
+  /** The name of the built-in role with all permissions, and of the superuser. */
   public static final String ROOT = "root";
 
-  /** The role of client certificates: access to all keys, at the level {@code USER}. */
+  /**
+   * The built-in role of client certificates, which grants access to all keys at the privilege
+   * level {@code USER}.
+   */
   public static final String EVERY_KEY = "certificate:client";
 
   /** The role of monitoring certificates. */
   public static final String MONITOR = "certificate:monitor";
 
-  /** Authentication is disabled: everything is permitted. */
+  /** The rules that apply while authentication is disabled, which permit everything. */
   public static final AccessRules OPEN = new AccessRules(AccessTable.getDefaultInstance());
 
-  /** Placeholder until the rules are loaded. Permits nothing. */
+  /** The placeholder that applies until the rules are loaded, which permits nothing. */
   public static final AccessRules UNKNOWN =
       new AccessRules(AccessTable.newBuilder().setEnabled(true).build());
 
@@ -60,7 +66,7 @@ public final class AccessRules {
     }
   }
 
-  /** Whether authentication is disabled. */
+  /** Returns whether authentication is disabled. */
   public boolean isOpen() {
     return !table.getEnabled();
   }
@@ -77,14 +83,17 @@ public final class AccessRules {
     return Optional.ofNullable(users.get(name));
   }
 
-  /** The owner of a token; empty when the token is unknown or revoked. */
+  /** Returns the owner of a token, or empty if the token is unknown or revoked. */
   public Optional<Principal> identify(String token) {
     ByteString hash = Tokens.hash(token);
     return Optional.ofNullable(byTokenHash.get(hash))
         .map(user -> new Principal(user.getName(), Set.of(), hash));
   }
 
-  /** Returns no permissions if the user was removed or the login credential was revoked. */
+  /**
+   * Returns the principal's permissions, which are empty if the user was removed or the login
+   * credential was revoked.
+   */
   public Permissions permissions(Principal principal) {
     User user = users.getOrDefault(principal.user(), User.getDefaultInstance());
     ByteString credential = principal.credential();
@@ -99,7 +108,10 @@ public final class AccessRules {
         : of(principal.roles(), principal.operationsPerSecond());
   }
 
-  /** A denial in one role overrides the grants of all roles, including those of an admin. */
+  /**
+   * Combines the permissions of the named roles. If any role denies mass deletion (flushes, prefix
+   * and range deletes), the denial overrides all grants, including those of an admin.
+   */
   private Permissions of(Set<String> names, int operationsPerSecond) {
     Permissions granted = grantedBy(names, operationsPerSecond);
     boolean denied =
@@ -119,7 +131,7 @@ public final class AccessRules {
     for (String name : names) {
       Role role = roles.get(name);
       if (role == null) {
-        continue; // the role was removed
+        continue; // The role has been removed.
       }
       Level given = level(role);
       level = given.includes(level) ? given : level;

@@ -13,19 +13,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 /**
- * Users and roles stored in the group {@code meta}. Every balancer watches them, so a change
- * quickly applies everywhere. The last known rules apply while {@code meta} is unavailable.
+ * Stores the users and roles under one key in the metadata group, and updates them with optimistic
+ * concurrency control. Every balancer watches the key, so a change quickly applies everywhere. The
+ * last known rules apply while the metadata group is unavailable.
  */
 public final class ClusterAccess implements AccessSource, AutoCloseable {
   private static final String KEY = StateKeys.ACCESS;
 
-  /** Limits retries after conflicts with concurrent changes. */
+  /** The maximum number of attempts of a change that conflicts with concurrent changes. */
   private static final int MAX_ATTEMPTS = 16;
 
   private final MetaStore meta;
   private final MetaFollower follower;
 
-  // Written under the lock.
+  // The rules and their revision are written only while synchronized on this object.
   private volatile AccessRules rules = AccessRules.UNKNOWN;
   private long revision = -1;
 
@@ -52,8 +53,8 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
   }
 
   /**
-   * Confirms with a linearizable read that authentication is disabled. The first copy may come from
-   * a stale replica, for example after a power failure, and must not grant open access.
+   * Confirms with a linearizable read that authentication is disabled. The watch's first result may
+   * come from a stale replica, for example after a power failure, and must not grant open access.
    */
   private void confirm() {
     if (!closed) {

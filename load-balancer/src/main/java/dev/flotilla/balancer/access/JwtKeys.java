@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An issuer's public keys, read in the background: periodically, and when a token has an unknown
- * key. Callers together cause at most one read a second. If a read fails, the previous keys stay in
- * use. Thread-safe.
+ * The public keys (JWKS) of a JSON Web Token issuer. The keys are refreshed in the background
+ * periodically, and on demand when a token has an unknown key, at most once per second across all
+ * callers. If a refresh fails, the previous keys stay in use. This class is thread-safe.
  */
 public final class JwtKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JwtKeys.class);
@@ -38,11 +38,14 @@ public final class JwtKeys implements AutoCloseable {
   private volatile JWKSet keys = new JWKSet();
   private boolean failing;
 
-  /** Completed by the next read on demand that begins; null = none is asked for. */
+  /**
+   * The future of the on-demand refresh that has been requested but has not started, or null if
+   * there is none.
+   */
   private final AtomicReference<@Nullable CompletableFuture<Void>> nextRead =
       new AtomicReference<>();
 
-  /** Completed when the next read on demand may begin. */
+  /** Completes when the rate limit allows the next on-demand refresh. */
   private volatile CompletableFuture<?> pause = CompletableFuture.completedFuture(null);
 
   private JwtKeys(URI source) {
@@ -52,7 +55,7 @@ public final class JwtKeys implements AutoCloseable {
   /**
    * Loads the keys and refreshes them periodically. An unreachable issuer does not prevent startup.
    *
-   * @throws IOException when a file is missing or holds no JWK set
+   * @throws IOException if the source is a file that is missing or contains no JWK set
    */
   public static JwtKeys follow(URI source) throws IOException {
     JwtKeys followed = new JwtKeys(source);
@@ -72,9 +75,9 @@ public final class JwtKeys implements AutoCloseable {
   }
 
   /**
-   * Completes, never exceptionally, after a read that began after this call, or when the issuer has
-   * had its time. Callers wait for their turn instead of being refused, so forged tokens cannot
-   * keep a valid one out.
+   * Requests a refresh. The future always completes normally, either after a refresh that started
+   * after this call or on timeout. Rate-limited callers wait instead of being rejected, so forged
+   * tokens cannot lock out a valid token.
    */
   CompletableFuture<Void> refreshSoon() {
     CompletableFuture<Void> mine = new CompletableFuture<>();

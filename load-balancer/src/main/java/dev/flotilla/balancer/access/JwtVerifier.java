@@ -34,16 +34,19 @@ import org.slf4j.LoggerFactory;
 public final class JwtVerifier {
   private static final Logger LOG = LoggerFactory.getLogger(JwtVerifier.class);
 
-  /** Keeps the issuer's subjects apart from the cluster's own users. */
+  /** The user name prefix that distinguishes the issuer's subjects from the cluster's own users. */
   private static final String USER_PREFIX = "jwt:";
 
-  /** Ignored in tokens: an unrelated group at the issuer may have the same name. */
+  /**
+   * The roles that are ignored in tokens, because an unrelated group at the issuer may have the
+   * same name.
+   */
   private static final Set<String> BUILT_IN_ROLES =
       Set.of(AccessRules.ROOT, AccessRules.EVERY_KEY, AccessRules.MONITOR);
 
   /**
-   * Claims that are one text with blanks between the names (RFC 8693, section 4.2). Other claims
-   * are not split: a group called "shop admin" must not name the role admin.
+   * Matches the names of claims whose value is a space-separated list (RFC 8693, section 4.2).
+   * Other claims are not split, because a group called "shop admin" must not grant the role admin.
    */
   private static final Pattern SCOPES = Pattern.compile("(.*[./])?(scope|scopes|scp)");
 
@@ -58,7 +61,9 @@ public final class JwtVerifier {
   private final InstantSource clock;
   private final WarningLimit warnings;
 
-  /** Checking a signature costs several times as much as a request. */
+  /**
+   * Caches verified tokens, because checking a signature costs several times as much as a request.
+   */
   private final Cache<String, Principal> verified =
       Caffeine.newBuilder()
           .maximumWeight(MAX_CACHED_CHARS)
@@ -73,8 +78,8 @@ public final class JwtVerifier {
   }
 
   /**
-   * Authenticates a token; empty when it is invalid. The principal stays valid until the token
-   * expires or its signing key is withdrawn.
+   * Authenticates a token, and returns empty if it is invalid. The principal stays valid until the
+   * token expires or its signing key is withdrawn.
    */
   Optional<Principal> identify(String token) {
     Principal known = verified.getIfPresent(token);
@@ -94,9 +99,11 @@ public final class JwtVerifier {
   }
 
   /**
-   * Reads the issuer's keys again if the token is right in all but its key, as after a rotation.
+   * Refreshes the issuer's keys if the token is valid except for an unknown signing key, as after a
+   * key rotation.
    *
-   * @return completes when that is done; null when {@link #identify} can decide at once
+   * @return a future that completes after the refresh, or null if {@link #identify} can decide
+   *     immediately
    */
   @Nullable CompletableFuture<Void> awaitKeys(String token) {
     if (verified.getIfPresent(token) != null) {
@@ -116,7 +123,8 @@ public final class JwtVerifier {
       SignedJWT jwt = SignedJWT.parse(token);
       return principal(jwt, jwt.getJWTClaimsSet());
     } catch (ParseException | JOSEException | RuntimeException e) {
-      throw new Invalid("the token is not a signed JWT"); // the cause may contain the token
+      // The cause is dropped, because its message may contain the token.
+      throw new Invalid("the token is not a signed JWT");
     }
   }
 
@@ -154,7 +162,7 @@ public final class JwtVerifier {
         "the token is not valid yet");
     Set<String> roles = roles(claim(claims.getClaims(), options.rolesClaim()));
     require(!roles.isEmpty(), "expected a role in the claim " + options.rolesClaim());
-    // Last, so that a token of another issuer causes no read of the keys.
+    // Check the signature last, so that a token from another issuer does not trigger a key refresh.
     JWK key = signingKey(jwt);
     return new Principal(
         USER_PREFIX + subject,
@@ -164,7 +172,10 @@ public final class JwtVerifier {
         options.operationsPerSecond());
   }
 
-  /** Tries the full name before splitting at dots: some issuers use URLs as claim names. */
+  /**
+   * Looks up a possibly nested claim. Tries the full name before splitting at dots, because some
+   * issuers use URLs as claim names.
+   */
   private static @Nullable Object claim(Map<?, ?> claims, String name) {
     int dot = name.indexOf('.');
     return !claims.containsKey(name)

@@ -8,12 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A set of key intervals. Overlapping and adjacent intervals are merged. Immutable. */
+/**
+ * An immutable set of key intervals, used for permission checks. Overlapping and adjacent intervals
+ * are merged.
+ */
 final class KeySet {
   static final KeySet ALL = new KeySet(List.of(KeyInterval.ALL));
   static final KeySet NONE = new KeySet(List.of());
 
-  /** By first key. */
+  /** The disjoint intervals, indexed by start key. */
   private final TreeMap<ByteString, KeyInterval> intervals = new TreeMap<>(RangeOrder.BYTES);
 
   KeySet(Collection<KeyInterval> parts) {
@@ -24,7 +27,10 @@ final class KeySet {
         .forEach(this::append);
   }
 
-  /** Treats the start key {@code \0} as unbounded: keys are never empty, so it is the smallest. */
+  /**
+   * Converts the start key {@code \0} to an unbounded start. The two are equivalent, because keys
+   * are never empty and {@code \0} is therefore the smallest key.
+   */
   private static KeyInterval normaliseStart(KeyInterval interval) {
     return interval.start().equals(KeyInterval.UNBOUNDED)
         ? new KeyInterval(ByteString.EMPTY, interval.end())
@@ -47,7 +53,7 @@ final class KeySet {
 
   boolean containsAll(KeyInterval wanted) {
     if (this == ALL) {
-      return true; // asked for each event of each watch
+      return true; // A fast path, because this check runs for every event of every watch.
     }
     Map.Entry<ByteString, KeyInterval> from = intervals.floorEntry(wanted.start());
     return from != null

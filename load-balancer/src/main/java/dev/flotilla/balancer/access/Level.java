@@ -1,16 +1,22 @@
 package dev.flotilla.balancer.access;
 
-/** Privilege levels, in addition to key permissions. Each level includes the previous ones. */
+/**
+ * The privilege levels for cluster operations, which apply in addition to key permissions. Each
+ * level includes the previous ones.
+ */
 public enum Level {
-  /** Needs no authentication: health probes, the dashboard's files, login. */
+  /** Requires no authentication. Covers health probes, the dashboard's static files and login. */
   ANYONE,
   /** An authenticated user. Key permissions are checked per operation. */
   USER,
-  /** Sees status, metrics and events. */
+  /** Allows reading status, metrics and events. */
   OBSERVE,
-  /** Transfers leaderships, compacts history, injects faults. */
+  /** Allows transferring leaderships, compacting history and injecting faults. */
   OPERATE,
-  /** Manages users and roles. Has access to all keys, because it could grant that to itself. */
+  /**
+   * Allows managing users and roles. Includes access to all keys, because an administrator could
+   * grant that access anyway.
+   */
   ADMIN;
 
   public boolean includes(Level needed) {

@@ -4,14 +4,14 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
-/** A caller's level, key permissions and rate limit. Immutable. */
+/** A caller's privilege level, key permissions and rate limit. Instances are immutable. */
 public final class Permissions {
   /** The permissions of an unauthenticated caller. */
   public static final Permissions NONE = new Permissions(Level.ANYONE, KeySet.NONE, KeySet.NONE, 0);
 
   public static final Permissions ALL = new Permissions(Level.ADMIN, KeySet.ALL, KeySet.ALL, 0);
 
-  /** All keys and the cluster's status, but no administration. */
+  /** Permits access to all keys and to the cluster's status, but no administration. */
   public static final Permissions NON_ADMIN =
       new Permissions(Level.OBSERVE, KeySet.ALL, KeySet.ALL, 0);
 
@@ -46,12 +46,12 @@ public final class Permissions {
     return level;
   }
 
-  /** Ascending, and apart from each other. */
+  /** Returns the readable key intervals, disjoint and in ascending order. */
   public List<KeyInterval> readable() {
     return readable.intervals();
   }
 
-  /** Ascending, and apart from each other. */
+  /** Returns the writable key intervals, disjoint and in ascending order. */
   public List<KeyInterval> writable() {
     return writable.intervals();
   }
@@ -64,7 +64,7 @@ public final class Permissions {
     return readable.contains(key);
   }
 
-  /** Whether the whole interval is readable, including keys that do not exist yet. */
+  /** Returns whether the whole interval is readable, including keys that do not exist yet. */
   public boolean mayRead(KeyInterval keys) {
     return readable.containsAll(keys);
   }
@@ -82,7 +82,7 @@ public final class Permissions {
     return mayMassDelete;
   }
 
-  /** 0 = no limit. */
+  /** Returns the rate limit, or 0 if there is none. */
   public int operationsPerSecond() {
     return operationsPerSecond;
   }

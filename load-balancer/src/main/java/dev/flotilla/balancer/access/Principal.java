@@ -7,12 +7,12 @@ import java.util.function.BooleanSupplier;
 /**
  * An authenticated identity.
  *
- * @param roles from a JWT or a non-user certificate; if present, they replace the stored user's
- *     roles
- * @param credential hash of the token or password used to log in; revoking it ends access. Empty
- *     for a certificate or a JWT
- * @param validity becomes false when the credential expires, even during a call
- * @param operationsPerSecond the rate limit that goes with {@code roles}; 0 = none
+ * @param roles the roles from a JWT or from a certificate that does not identify a user; if not
+ *     empty, they replace the stored user's roles
+ * @param credential the hash of the token or password that was used to log in, so that revocation
+ *     ends access; empty for a certificate or a JWT
+ * @param validity returns false once the credential has expired, even during a call
+ * @param operationsPerSecond the rate limit that applies with {@code roles}, or 0 for no limit
  */
 public record Principal(
     String user,
@@ -26,13 +26,13 @@ public record Principal(
     roles = Set.copyOf(roles);
   }
 
-  /** A principal without a rate limit of its own. */
+  /** Creates a principal without an explicit rate limit. */
   public Principal(
       String user, Set<String> roles, ByteString credential, BooleanSupplier validity) {
     this(user, roles, credential, validity, 0);
   }
 
-  /** A principal that does not expire. */
+  /** Creates a principal that does not expire. */
   public Principal(String user, Set<String> roles, ByteString credential) {
     this(user, roles, credential, ALWAYS);
   }

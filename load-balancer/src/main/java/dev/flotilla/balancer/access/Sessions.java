@@ -13,9 +13,10 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Stateless session tokens for password logins. A token is signed with the stored hash of its
- * user's password, which every balancer knows and no client does. So it is valid at every balancer,
- * for one hour or until the password changes; clients log in again automatically.
+ * Issues and verifies stateless session tokens for password logins. A token is signed (HMAC) with
+ * the stored hash of its user's password, which every balancer knows and no client does. A token is
+ * therefore valid at every balancer, for one hour or until the password changes; clients then log
+ * in again automatically.
  */
 final class Sessions {
   static final String PREFIX = "session.";
@@ -33,7 +34,10 @@ final class Sessions {
     return signed(name + "." + (clockMillis.getAsLong() + TTL_MILLIS), user);
   }
 
-  /** The session's user; empty when the token is invalid or expired, or the password changed. */
+  /**
+   * Returns the token's user, or empty if the token is invalid or expired, or the password has
+   * changed.
+   */
   Optional<Principal> identify(AccessRules rules, String token) {
     String[] parts = token.substring(PREFIX.length()).split("\\.", -1);
     if (parts.length != 3 || !parts[1].matches("[0-9]{1,18}")) {
@@ -43,7 +47,7 @@ final class Sessions {
     try {
       name = new String(Base64.getUrlDecoder().decode(parts[0]), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      return Optional.empty(); // invalid base64
+      return Optional.empty(); // The user name is not valid Base64.
     }
     long endMillis = Long.parseLong(parts[1]);
     return rules

@@ -9,8 +9,8 @@ import java.util.Base64;
 import java.util.random.RandomGenerator;
 
 /**
- * Tokens of users. Only their hashes are stored. One round of SHA-256 is enough, because a token
- * has 256 random bits and cannot be brute-forced.
+ * Generates and hashes users' bearer tokens. Only the hashes are stored. One round of SHA-256 is
+ * enough, because a token has 256 random bits and cannot be brute-forced.
  */
 public final class Tokens {
   private static final String PREFIX = "flotilla_";
@@ -18,9 +18,7 @@ public final class Tokens {
 
   private Tokens() {}
 
-  /**
-   * @param random must be secure
-   */
+  /** Generates a token from {@code random}, which must be cryptographically secure. */
   public static String create(RandomGenerator random) {
     byte[] bytes = new byte[RANDOM_BYTES];
     random.nextBytes(bytes);

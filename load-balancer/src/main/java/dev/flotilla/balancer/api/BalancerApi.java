@@ -6,7 +6,10 @@ import dev.flotilla.balancer.watch.KeyFeeds;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The routes of the form API and the REST API. */
+/**
+ * Assembles the balancer's HTTP routes for data: the endpoint for form posts, the REST API, and the
+ * endpoint from which clients fetch the layout (the groups and their slots).
+ */
 public final class BalancerApi {
   private BalancerApi() {}
 

@@ -22,19 +22,20 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Up to 1,000 independent operations in one request. They run concurrently in no particular order,
- * and each has its own status. With {@code X-Client-Id} the operations use consecutive numbers from
- * {@code X-Request-Seq} on. Without it, the router combines the writes that start together.
+ * Serves {@code POST /v1/kv:batch}, which takes up to 1,000 independent operations. The operations
+ * run concurrently in no particular order, and each has its own status. With {@code X-Client-Id},
+ * they are deduplicated by consecutive sequence numbers that start at {@code X-Request-Seq}.
+ * Without that header, the router combines the writes that start together.
  *
- * <p>Results are streamed. So a batch needs memory for a few of its values only, and a caller that
+ * <p>Results are streamed, so a batch needs memory for only a few of its values, and a caller that
  * reads slowly delays its own operations. If the caller disconnects, operations that have not
  * started are skipped.
  */
 final class BatchApi {
-  /** Limit of running operations when the next one needs a request of its own. */
+  /** The maximum number of running operations. Writes that the router combines may exceed it. */
   private static final int MAX_RUNNING = 128;
 
-  /** Initial limit of concurrent reads, before value sizes are known. */
+  /** The initial limit on concurrent reads, which applies until value sizes are known. */
   private static final int FIRST_READS = 16;
 
   private final KvCalls calls;
@@ -56,7 +57,11 @@ final class BatchApi {
         .stream(WebResponse.JSON, out -> run(request.permit(), operations, options, out));
   }
 
-  /** A started operation. */
+  /**
+   * A started operation.
+   *
+   * @param millisLeft the key's remaining TTL after the operation
+   */
   private record Running(
       KvRequest operation,
       CallOptions options,
@@ -71,7 +76,7 @@ final class BatchApi {
     try {
       JsonBytes json = new JsonBytes(256).raw("{\"results\":[");
       for (int written = 0; written < operations.size(); written++) {
-        // Only before a wait, so that many operations start together.
+        // Starts operations only when about to block, so that many of them start together.
         if (running.isEmpty() || !running.element().answer().isDone()) {
           int started = written + running.size();
           List<KvRequest> waiting = operations.subList(started, operations.size());
@@ -97,7 +102,7 @@ final class BatchApi {
     }
   }
 
-  /** Starts as many of the waiting operations as the limits allow; one at least if none runs. */
+  /** Starts as many waiting operations as the limits allow, and at least one if none is running. */
   private void start(
       Permit batch,
       List<KvRequest> waiting,
@@ -136,8 +141,9 @@ final class BatchApi {
   }
 
   /**
-   * A large value stops the batch's read-ahead. The node loads the value even to return only its
-   * size, so reading ahead would delay other callers.
+   * Returns whether the response omits the value because of its size. Such a value stops the
+   * batch's read-ahead: the node loads the value even to return only its size, so reading ahead
+   * would delay other callers.
    */
   private static boolean isLarge(KvAnswer answer) {
     return answer instanceof KvAnswer.Found found && !found.complete();
@@ -163,7 +169,10 @@ final class BatchApi {
     return KvCalls.await(running.permit().readLarge(get, found, running.options()));
   }
 
-  /** An operation counts as in flight until it is answered, even if its result is discarded. */
+  /**
+   * Closes the operation's permit once the operation completes. An operation counts as in flight
+   * until then, even if its result is discarded.
+   */
   private static void end(Running running) {
     running.millisLeft().whenComplete((_, _) -> running.permit().close());
   }

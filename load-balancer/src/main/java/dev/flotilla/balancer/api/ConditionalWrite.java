@@ -15,16 +15,18 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * A write under conditions that no single command expresses, such as a list of ETags.
+ * A compare-and-set loop for HTTP preconditions that no single command can express, such as a list
+ * of ETags.
  *
- * <p>A command whose precondition fails reports the key's revision. If the conditions hold at that
- * revision, the next command demands it. No read takes part, so the commands depend only on earlier
- * answers, which the group remembers: a caller's retry replays them and takes effect once.
+ * <p>A command whose precondition fails reports the key's revision. If the HTTP preconditions hold
+ * at that revision, the next command requires exactly that revision. The loop makes no reads, so
+ * each command depends only on earlier results, which the group stores for deduplication. A
+ * caller's retry therefore replays the same commands and takes effect once.
  */
 final class ConditionalWrite {
   private static final int MAX_ATTEMPTS = 16;
 
-  /** Never holds, and so only asks for the revision. */
+  /** A condition that always fails, which is used to learn the key's revision. */
   private static final Condition NEVER = Conditions.revisionIs(Long.MAX_VALUE);
 
   private final KvCalls calls;
@@ -54,7 +56,7 @@ final class ConditionalWrite {
     this.deadlineNanos = nanoTime.getAsLong() + (asked == 0 ? max : Math.min(asked, max));
   }
 
-  /** Fails with {@link HttpProblem} when a command fails. */
+  /** Runs the write. The future fails with {@link HttpProblem} if a command fails. */
   CompletableFuture<KvAnswer> execute() {
     return attempt(0, creates && conditions.holdAt(0) ? Conditions.ABSENT : NEVER);
   }
@@ -88,7 +90,10 @@ final class ConditionalWrite {
         });
   }
 
-  /** Each attempt is another command, so it needs a session of its own. */
+  /**
+   * Returns the options of an attempt. Each attempt is a different command with the same sequence
+   * number, so it gets a separate client id for deduplication.
+   */
   private CallOptions options(int number, long timeoutNanos) {
     CallerIdentity caller = options.identity();
     return new CallOptions(

@@ -50,7 +50,10 @@ final class FormApi {
         .withErrors(FormApi::error);
   }
 
-  /** The longest key, twice, and the longest value, all percent-encoded. */
+  /**
+   * Returns the size of a body that holds the longest key twice and the longest value once, all
+   * percent-encoded.
+   */
   static int maxBodyBytes(GateLimits limits) {
     return Math.toIntExact(
         Math.min(

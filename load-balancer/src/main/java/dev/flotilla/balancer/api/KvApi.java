@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Operations on one key. Values are raw bytes, revisions are ETags. */
+/**
+ * Serves the HTTP operations on a single key, {@code /v1/kv/KEY}. Values are raw bytes, and
+ * revisions are exposed as ETags.
+ */
 final class KvApi {
   private static final String OCTETS = "application/octet-stream";
   private static final String PREFIX = "/v1/kv/";
@@ -45,7 +48,7 @@ final class KvApi {
         Route.data("HEAD", PATH, 0, (WebRequest request) -> read(request, true)));
   }
 
-  /** The key from the path, percent-decoded to bytes. */
+  /** Returns the key from the path, percent-decoded to bytes. */
   private static byte[] key(WebRequest request) {
     byte[] raw = request.path().substring(PREFIX.length()).getBytes(StandardCharsets.ISO_8859_1);
     return PercentCoding.decode(raw, 0, raw.length, false);
@@ -61,7 +64,7 @@ final class KvApi {
     return writeIf(request, true, when -> Writes.put(key, request.body(), when, ttlMillis));
   }
 
-  /** Handles a POST without a body: add or touch. */
+  /** Handles a POST without a body, which either increments a counter or sets a new TTL. */
   private CompletableFuture<WebResponse> update(WebRequest request) {
     QueryString query =
         QueryString.parse(request.query(), Set.of("add", "min", "max", "ttl", "touch", "include"));
@@ -137,7 +140,10 @@ final class KvApi {
         : response.header("X-Flotilla-Expires-In", millisLeft.getAsLong() + "ms");
   }
 
-  /** The body is a counter's sum, or the value if it was asked for. */
+  /**
+   * Builds the response to a write. The body is a counter's new sum, or the value if the caller
+   * requested it.
+   */
   private WebResponse written(KvRequest.Write operation, KvAnswer answer) {
     int status = KvCalls.status(operation, answer);
     if (answer.outcome() != OutcomeCode.APPLIED || status == 404) {
@@ -159,7 +165,7 @@ final class KvApi {
     };
   }
 
-  /** 0 when the parameter is absent. */
+  /** Parses a TTL parameter, or returns 0 if the parameter is absent. */
   private static long ttlMillis(QueryString query, String name) {
     return query.text(name).map(RequestValues::ttlMillis).orElse(0L);
   }
@@ -206,7 +212,11 @@ final class KvApi {
         });
   }
 
-  /** It has the key's revision and expiry, which conditional writes and {@code ttl} need. */
+  /**
+   * Builds the error for a read of a key that holds another type, such as a Redis hash. The
+   * response includes the key's revision and expiry, which callers need for conditional writes and
+   * TTL queries.
+   */
   private CompletableFuture<WebResponse> wrongType(
       WebRequest request, KvRequest.Read get, KvAnswer.Failed failed) {
     WebResponse refusal = WebResponse.problem(calls.problem(failed));

@@ -7,7 +7,10 @@ import dev.flotilla.client.discovery.BalancerSource;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.request.KvService;
 
-/** The layout for clients, which then connect to the nodes directly. */
+/**
+ * Serves the cluster layout (the groups, their members' addresses and the slot assignment) to
+ * clients, which then connect to the nodes directly.
+ */
 record LayoutApi(KvService service) {
 
   Route route() {

@@ -21,8 +21,9 @@ import dev.flotilla.range.KeyInterval;
 import java.util.Set;
 
 /**
- * Lists keys in ascending order. Reads are linearizable per group, but the pages are not a snapshot
- * of one moment. A key that exists during the whole scan is listed exactly once.
+ * Serves {@code GET /v1/kv}, which lists keys in ascending order. Reads are linearizable per group,
+ * but the pages do not form a point-in-time snapshot. A key that exists during the whole scan is
+ * listed exactly once.
  */
 final class ListApi {
   private static final int DEFAULT_LIMIT = 100;
@@ -67,7 +68,7 @@ final class ListApi {
         .intersect(new KeyInterval(cursor(query), null));
   }
 
-  /** The key at which a page begins; empty for the first page. */
+  /** Returns the key at which the requested page begins, or an empty key for the first page. */
   static ByteString cursor(QueryString query) {
     return query
         .text("cursor")
@@ -96,7 +97,7 @@ final class ListApi {
         return limit;
       }
     } catch (NumberFormatException e) {
-      // Not a number: same error as for one out of range, below.
+      // Falls through to the same error as for a number that is out of range.
     }
     throw HttpProblem.badRequest("limit must be 1 to " + MAX_KEYS);
   }

@@ -47,7 +47,10 @@ enum OperationParser {
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
   private static final String CHANGE_REVISION = "if_change_revision";
 
-  /** The token count fits any valid batch. A tree can take fifty times the memory of its text. */
+  /**
+   * The parser's limits. The token count suffices for any valid batch, and bounds memory: a JSON
+   * tree can be fifty times as large as its text.
+   */
   private static final StreamReadConstraints LIMITS =
       StreamReadConstraints.builder()
           .maxNestingDepth(8)
@@ -70,7 +73,7 @@ enum OperationParser {
           "touch", List.of("key", "ttl", "if_revision", "if_present", "return_value"),
           "add", List.of("key", "delta", "min", "max", "ttl"));
 
-  /** The same in a transaction. */
+  /** The fields that each operation of a transaction takes besides {@code op}. */
   private static final Map<String, List<String>> TRANSACTION_FIELDS =
       Map.of(
           "get", with("get", CHANGE_REVISION),
@@ -93,7 +96,9 @@ enum OperationParser {
   }
 
   /**
-   * @throws HttpProblem 400 or 415
+   * Checks that the request is JSON and has no HTTP preconditions.
+   *
+   * @throws HttpProblem with status 400 or 415 otherwise
    */
   void checkHeaders(WebRequest request) {
     String type = request.header("Content-Type");
@@ -105,7 +110,10 @@ enum OperationParser {
   }
 
   /**
-   * @throws HttpProblem 400 or 413
+   * Parses the operations of a batch.
+   *
+   * @throws HttpProblem with status 400 if the body is invalid, or 413 if it has too many
+   *     operations
    */
   static List<KvRequest> batch(byte[] body) {
     return BATCH.parse(
@@ -118,7 +126,10 @@ enum OperationParser {
   }
 
   /**
-   * @throws HttpProblem 400 or 413
+   * Parses a transaction.
+   *
+   * @throws HttpProblem with status 400 if the body is invalid, or 413 if it has too many
+   *     operations
    */
   static KvRequest.Txn transaction(byte[] body) {
     return new KvRequest.Txn(TRANSACTION.parse(body, OperationParser::ofTransaction));
@@ -160,14 +171,17 @@ enum OperationParser {
     }
   }
 
-  /** Every problem with an operation of a transaction names it in the same way. */
+  /**
+   * Adds the index of the offending operation to a transaction's error, in the format that all
+   * transaction errors use. A batch's error is returned unchanged.
+   */
   private HttpProblem located(HttpProblem problem, int index) {
     return this == BATCH
         ? problem
         : problem.ofOperation(index, Refusals.reason(index, problem.detail()));
   }
 
-  /** The name of an operation that has no other fields than its own. */
+  /** Returns the operation's name, after checking that all of its fields are allowed. */
   private String checkedOp(JsonNode json) {
     String op = text(json, "op");
     List<String> allowed = (this == BATCH ? FIELDS : TRANSACTION_FIELDS).get(op);
@@ -232,7 +246,10 @@ enum OperationParser {
     };
   }
 
-  /** A number is refused too, but for what it lacks most: its unit. */
+  /**
+   * Parses the {@code ttl} field. A JSON number is parsed as text, so that the error reports the
+   * missing unit instead of the wrong type.
+   */
   private static long ttlMillis(JsonNode json) {
     JsonNode ttl = json.path("ttl");
     return RequestValues.ttlMillis(ttl.isNumber() ? ttl.toString() : text(json, "ttl"));

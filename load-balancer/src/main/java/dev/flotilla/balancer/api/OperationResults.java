@@ -4,7 +4,9 @@ import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.client.routing.request.KvAnswer;
 
-/** The fields that an operation's result has both in a batch and in a transaction. */
+/**
+ * Writes the JSON fields that the per-operation results of batches and transactions have in common.
+ */
 final class OperationResults {
   private OperationResults() {}
 

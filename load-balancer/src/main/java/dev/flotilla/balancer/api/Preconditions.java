@@ -11,23 +11,27 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request's {@code If-Match} and {@code If-None-Match} (RFC 9110, section 13.1). An ETag is a
- * revision in quotes; the revision 0 stands for an absent key.
- *
- * @param ifMatch null = the header is absent; the same for the other
+ * A request's {@code If-Match} and {@code If-None-Match} headers (RFC 9110, section 13.1). An ETag
+ * is a revision in quotes, and revision 0 denotes an absent key. A component is null if its header
+ * is absent.
  */
 record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   private static final String IF_MATCH = "If-Match";
   private static final String IF_NONE_MATCH = "If-None-Match";
   private static final Preconditions NONE = new Preconditions(null, null);
 
-  /** One element of a list. A tag may hold commas, and a list may have empty elements. */
+  /**
+   * Matches one element of an ETag list. A tag may contain commas, and a list may have empty
+   * elements.
+   */
   private static final Pattern TAG =
       Pattern.compile("[ \t,]*+(W/)?\"([^\"]*+)\"[ \t]*+(,[ \t,]*+|$)");
 
   /**
+   * The parsed value of one header.
+   *
    * @param any whether the header is {@code *}
-   * @param revisions the tags that are revisions; no other can match
+   * @param revisions the tags that are valid revisions; other tags can never match
    */
   record Tags(boolean any, Set<Long> revisions) {
     boolean match(long revision) {
@@ -36,7 +40,9 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   }
 
   /**
-   * @throws HttpProblem 400
+   * Parses the preconditions of a write.
+   *
+   * @throws HttpProblem with status 400 if a header is malformed
    */
   static Preconditions of(WebRequest request) {
     String ifMatch = request.header(IF_MATCH);
@@ -48,7 +54,10 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
         required(IF_MATCH, ifMatch, false), required(IF_NONE_MATCH, ifNoneMatch, true));
   }
 
-  /** A read ignores a malformed {@code If-None-Match}: sending the value is always right. */
+  /**
+   * Parses the preconditions of a read. A malformed {@code If-None-Match} is ignored, because
+   * sending the value is always correct.
+   */
   static Preconditions ofRead(WebRequest request) {
     String ifNoneMatch = request.header(IF_NONE_MATCH);
     return new Preconditions(
@@ -65,8 +74,9 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   }
 
   /**
-   * @param weak whether weak tags count
-   * @return null when the text is malformed
+   * Parses a header's value, or returns null if it is malformed.
+   *
+   * @param weak whether weak tags are included
    */
   private static @Nullable Tags parse(String text, boolean weak) {
     if (text.equals("*")) {
@@ -100,7 +110,8 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   }
 
   /**
-   * The same as one precondition of a command; null when there is none.
+   * Returns the single command condition that is equivalent to these headers, or null if there is
+   * none.
    *
    * @param creates whether the command may create its key
    */

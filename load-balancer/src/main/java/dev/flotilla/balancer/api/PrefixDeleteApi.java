@@ -29,8 +29,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys with a prefix, and answers with their count. It goes on step by step until none
- * is left or the caller disconnects. With {@code limit} it takes one step and returns a cursor.
+ * Serves {@code DELETE /v1/kv}, which deletes the keys that have a prefix and returns their count.
+ * Keys are deleted page by page until none is left or the caller disconnects. With {@code limit},
+ * the request deletes one page and returns a cursor.
  */
 final class PrefixDeleteApi {
   private final KvCalls calls;
@@ -60,7 +61,7 @@ final class PrefixDeleteApi {
               + CallHeaders.CLIENT_ID);
     }
     calls.check(new KvRequest.Scan(range, 1, false));
-    // A cursor is the beginning of a key, which only a reader may learn.
+    // A returned cursor reveals part of a remaining key, so a limit also requires read permission.
     KvAnswer.Failed refused =
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
@@ -97,7 +98,10 @@ final class PrefixDeleteApi {
         .thenApply(this::response);
   }
 
-  /** An unset shell variable must not empty the database. */
+  /**
+   * Returns the range to delete. An empty prefix requires {@code all=true}, so that an unset shell
+   * variable cannot empty the database.
+   */
   private static KeyInterval prefix(QueryString query) {
     ByteString prefix = ByteString.copyFrom(query.bytes("prefix"));
     if (prefix.isEmpty() != query.flag("all")) {
@@ -124,7 +128,10 @@ final class PrefixDeleteApi {
       this.timeoutNanos = timeoutNanos;
     }
 
-    /** Not a chain of futures, which would grow with the number of steps. */
+    /**
+     * Starts the next step. Steps are linked by callbacks, because a chain of futures would grow
+     * with the number of steps.
+     */
     void continueAfter(Progress before) {
       CallOptions options = new CallOptions(timeoutNanos, null);
       var _ =

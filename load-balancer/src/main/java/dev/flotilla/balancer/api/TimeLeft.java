@@ -10,16 +10,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The milliseconds that a key has left after an operation. A write's result is stored in its
- * session and has no expiry, so a read follows it. Only writes that bring a time to live and may
- * not have set it pay for that.
+ * Determines a key's remaining TTL in milliseconds after an operation. The result of a write, which
+ * the group stores for deduplication, does not include the expiry, so a follow-up read fetches it.
+ * Only writes that specify a TTL and may not have applied it incur that read.
  */
 final class TimeLeft {
   static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private TimeLeft() {}
 
-  /** Empty if the key does not expire. */
+  /** Returns the key's remaining TTL, or empty if the key does not expire. */
   static OptionalLong of(KvAnswer.Found found) {
     return found.expiresAtMillis() == 0
         ? OptionalLong.empty()
@@ -27,9 +27,10 @@ final class TimeLeft {
   }
 
   /**
-   * A read that fails gives no time, because the operation's own answer must reach its caller.
+   * Returns the remaining TTL once the operation has completed. If the follow-up read fails, the
+   * result is empty, because the operation's own response must still reach the caller.
    *
-   * @param options of the operation, whose timeout covers the read too
+   * @param options the operation's options, whose timeout also covers the read
    */
   static CompletableFuture<OptionalLong> after(
       KvRequest operation,
@@ -66,12 +67,12 @@ final class TimeLeft {
         .thenApply(read ->
             switch (read) {
               case KvAnswer.Found found -> of(found);
-              case KvAnswer.Absent _ -> OptionalLong.of(0); // it has ended since the write
+              case KvAnswer.Absent _ -> OptionalLong.of(0); // expired or deleted since the write
               default -> OptionalLong.empty();
             });
   }
 
-  /** 0 if the command has none. */
+  /** Returns the TTL that the command specifies, or 0 if there is none. */
   static long ttlMillis(Command command) {
     return switch (command.getOpCase()) {
       case ADD -> command.getAdd().getTtlMillis();

@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Up to 1,000 operations that take effect together or not at all. With {@code X-Client-Id}, one
- * number stands for all of them.
+ * Serves {@code POST /v1/kv:txn}, which applies up to 1,000 operations atomically. With {@code
+ * X-Client-Id}, the whole transaction is deduplicated by a single sequence number.
  */
 final class TxnApi {
   private static final String BEGIN = "{\"results\":[";
@@ -42,7 +42,7 @@ final class TxnApi {
     requireLinearizable(request);
     CallOptions options = CallHeaders.parse(request);
     byte[] body = request.body();
-    // Parsing a large body would hold up the other connections of this thread.
+    // Parsing a large body on the event loop would delay the loop's other connections.
     return body.length <= Gate.SMALL_BYTES
         ? execute(request, OperationParser.transaction(body), options)
         : CompletableFuture.supplyAsync(
@@ -71,7 +71,10 @@ final class TxnApi {
             });
   }
 
-  /** Large values are streamed, because their JSON may be six times as large. */
+  /**
+   * Builds the response. Large values are streamed, because JSON escaping can make them six times
+   * as large.
+   */
   private WebResponse response(KvRequest.Txn txn, KvAnswer.Committed done) {
     WebResponse response = new WebResponse(200).meta(calls.meta(done));
     int valueBytes = done.valueBytes();

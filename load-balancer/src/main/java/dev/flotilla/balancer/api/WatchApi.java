@@ -26,11 +26,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Changes of keys as server-sent events (WHATWG HTML, section 9.2). Each message is delivered
- * atomically, so a client that resumes from its last event id sees every change exactly once.
+ * Serves {@code GET /v1/kv:watch}, which streams key changes as server-sent events (WHATWG HTML,
+ * section 9.2). Each message is delivered atomically, so a client that resumes from its last event
+ * id sees every change exactly once.
  */
 final class WatchApi {
-  /** Pause before a client reconnects. */
+  /** The field that tells a client to wait one second before it reconnects. */
   private static final String RETRY = "retry: 1000\n\n";
 
   private final KvCalls calls;
@@ -122,7 +123,10 @@ final class WatchApi {
       body.write(bytes);
     }
 
-    /** It has data, because some libraries ignore the id of a message without any. */
+    /**
+     * Sends a progress event. The event has a data field, because some libraries ignore the id of a
+     * message without one.
+     */
     @Override
     public void reached(WatchPosition position) {
       body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));

@@ -24,7 +24,7 @@ public final class Writes {
             .setValue(unsafeWrap(value))
             .setTtlMillis(ttlMillis);
     if (condition.getTestCase() != Condition.TestCase.TEST_NOT_SET) {
-      put.setCondition(condition); // an empty one would take room in the log
+      put.setCondition(condition); // an empty condition would waste log space
     }
     return new Write(Command.newBuilder().setPut(put));
   }
@@ -48,7 +48,10 @@ public final class Writes {
     return new Write(Command.newBuilder().setTouch(touch));
   }
 
-  /** Both bounds are always sent: a session recognises a retry only if it has the same fields. */
+  /**
+   * Builds a counter increment. Both bounds are always set, because deduplication recognises a
+   * retry only if it has the same fields.
+   */
   public static Write add(byte[] key, long delta, long min, long max, long ttlMillis) {
     Add.Builder add =
         Add.newBuilder()

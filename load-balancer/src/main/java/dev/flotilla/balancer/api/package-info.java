@@ -1,6 +1,7 @@
 /**
- * The HTTP API for data. Each class translates one part of it into operations on the database;
- * {@link dev.flotilla.balancer.api.BalancerApi} lists them.
+ * The REST API for key-value data, together with an API for HTTP form posts. Each class translates
+ * a set of endpoints into database operations; {@link dev.flotilla.balancer.api.BalancerApi} lists
+ * the classes.
  */
 @NullMarked
 package dev.flotilla.balancer.api;

@@ -8,9 +8,17 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** An event loop, and the cache that only it may use. */
+/**
+ * An event loop and the read cache that is confined to it.
+ *
+ * @param cache the cache, which validates its records by roll calls (quorum checks that confirm the
+ *     leader and return the invalidated keys)
+ */
 public record CacheLoop(EventLoop loop, RollCalls cache) {
-  /** The environment of work that is confined to the loop. What is due after its end never runs. */
+  /**
+   * Returns an environment whose timer runs tasks on the given loop. Tasks that become due after
+   * the loop has shut down never run.
+   */
   public static RouterEnvironment confine(RouterEnvironment environment, EventLoop loop) {
     return new RouterEnvironment(environment.ticker(), new LoopTimer(loop), environment.random());
   }

@@ -20,25 +20,34 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The event loops that answer reads. They share nothing, so a cached read takes no lock and never
- * changes its thread. In return each has only its part of the memory, and calls the roll itself.
+ * The balancer's read caches, one per event loop. The caches share no state, so a cached read takes
+ * no lock and never switches threads. In exchange, each cache gets only a share of the memory, and
+ * makes its own roll calls (quorum checks that confirm the leader and return the invalidated keys).
  */
 public final class CacheLoops implements ReadCaches, AutoCloseable {
-  /** Beyond that, the lanes' one loop is the limit for all but reads. */
+  /**
+   * Caps the default count. More loops would speed up only reads, because the single loop that
+   * executes batches of Redis commands becomes the bottleneck.
+   */
   private static final int MAX_DEFAULT_LOOPS = 8;
 
   private final List<CacheLoop> all = new ArrayList<>();
   private final List<Runnable> closers = new ArrayList<>();
 
-  /** Half of the cores, because scripts, the collector and the kernel need the others. */
+  /**
+   * Returns the default number of loops, which is half of the cores. Scripts, the garbage collector
+   * and the kernel need the other half.
+   */
   public static int defaultCount(int cores) {
     return Math.clamp(cores / 2, 1, MAX_DEFAULT_LOOPS);
   }
 
   /**
-   * @param count of the network's loops to use; 1 or all
-   * @param shared the router's connections, which suffice if the network has only one loop
-   * @param maxBytes of all caches together
+   * Creates the caches.
+   *
+   * @param count the number of the network's loops to use, either 1 or all of them
+   * @param shared the router's connections, which are reused if the network has only one loop
+   * @param maxBytes the capacity of all caches together
    */
   public CacheLoops(
       int count,
@@ -81,7 +90,7 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
     return Collections.unmodifiableList(all);
   }
 
-  /** That is the caller's own loop, if it runs on one. */
+  /** Runs the task on a loop that has a cache, preferring the calling thread's own loop. */
   @Override
   public void onLoop(Consumer<RollCalls> task) {
     for (CacheLoop each : all) {

@@ -6,7 +6,10 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The metrics of all caches of a balancer. */
+/**
+ * The combined metrics of a balancer's read caches. A roll call is the quorum check by which a
+ * cache confirms a group's leader and learns which keys were invalidated.
+ */
 public final class CacheMetrics implements CacheEvents {
   private final LongAdder rounds;
   private final LongAdder reads;
@@ -17,7 +20,10 @@ public final class CacheMetrics implements CacheEvents {
   private final LongAdder emptied;
   private final LongAdder bytes = new LongAdder();
 
-  /** The registry holds its counts weakly, so keep this object. */
+  /**
+   * Registers the meters. The registry references the counters weakly, so the caller must retain
+   * this object.
+   */
   public CacheMetrics(MeterRegistry registry) {
     rounds =
         counter(

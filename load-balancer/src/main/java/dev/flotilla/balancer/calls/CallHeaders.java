@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Headers for all operations: {@code X-Client-Id}, {@code X-Request-Seq} and {@code X-Acked-Below}
- * make a caller's own retries exactly-once; {@code X-Timeout} shortens the default timeout.
+ * Parses the HTTP headers that apply to all operations. {@code X-Client-Id}, {@code X-Request-Seq}
+ * and {@code X-Acked-Below} let the cluster deduplicate a caller's retries, and {@code X-Timeout}
+ * shortens the default timeout.
  */
 public final class CallHeaders {
   public static final String CLIENT_ID = "X-Client-Id";
@@ -24,7 +25,9 @@ public final class CallHeaders {
   private CallHeaders() {}
 
   /**
-   * @throws HttpProblem 400
+   * Returns the options that the request's headers specify.
+   *
+   * @throws HttpProblem with status 400 if a header is invalid
    */
   public static CallOptions parse(WebRequest request) {
     String clientId = request.header(CLIENT_ID);
@@ -77,7 +80,7 @@ public final class CallHeaders {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Not a number: same error as for a negative one, below.
+      // Falls through to the same error as for a negative number.
     }
     throw HttpProblem.badRequest(header + " must be a whole number, not negative");
   }

@@ -23,16 +23,22 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Executes operations for the HTTP routes, and maps answers and failures to HTTP. */
+/**
+ * Executes key-value operations for the HTTP routes through admission control, and maps results and
+ * failures to HTTP statuses.
+ */
 public final class KvCalls {
   private final KvService service;
   private final Gate gate;
 
-  /** Filled on demand. Ids are never reused, so no entry becomes wrong. */
+  /** Group names by id, filled on demand. Ids are never reused, so entries never become stale. */
   private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
 
   /**
-   * @param service for the placement of keys only; operations pass the gate
+   * Creates an instance.
+   *
+   * @param service used only to look up where keys are placed; operations go through admission
+   *     control
    */
   public KvCalls(KvService service, Gate gate) {
     this.service = service;
@@ -47,12 +53,15 @@ public final class KvCalls {
     return gate;
   }
 
-  /** Lists keys across all groups. */
+  /** Returns a scanner that lists keys across all groups. */
   public MergingScan lists() {
     return new MergingScan(service, System::nanoTime, KvCalls::after);
   }
 
-  /** A {@link RouterEnvironment.Timer} whose tasks run apart from the event loops. */
+  /**
+   * Schedules a task outside the event loops. This method serves as a {@link
+   * RouterEnvironment.Timer}.
+   */
   public static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
     Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
     CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
@@ -72,8 +81,9 @@ public final class KvCalls {
   }
 
   /**
-   * A write that is refused before its number is looked up may be the repeat of one whose outcome
-   * is unknown. Its caller must not conclude that a new number is safe.
+   * Adds a warning to the retryable failure of a write that has a sequence number. Such a write was
+   * rejected before deduplication, and may be the retry of an attempt whose outcome is unknown. The
+   * caller must therefore not switch to a new sequence number.
    */
   public static KvAnswer ofAttempt(KvRequest call, CallOptions options, KvAnswer answer) {
     if (options.identity() != null
@@ -131,7 +141,9 @@ public final class KvCalls {
   }
 
   /**
-   * @throws HttpProblem when the operation would be refused whatever the state of its key
+   * Validates an operation without executing it.
+   *
+   * @throws HttpProblem if the operation would be rejected regardless of its key's state
    */
   public void check(KvRequest request) {
     KvAnswer.Failed refused = gate.check(request);
@@ -147,7 +159,7 @@ public final class KvCalls {
     return groupNames.getOrDefault(group, ResponseMeta.NO_GROUP);
   }
 
-  /** The known leader of a group; null = unknown. */
+  /** Returns the name of the group's leader, or null if it is unknown. */
   public @Nullable String leaderOf(int group) {
     for (GroupView view : service.groups()) {
       if (view.id() == group && view.leader() != null) {
@@ -165,7 +177,7 @@ public final class KvCalls {
     return new ResponseMeta(groupName(answer.group()), answer.term(), revision(answer));
   }
 
-  /** The key's revision; 0 when it is absent or unknown. */
+  /** Returns the key's revision, or 0 if the key is absent or the revision is unknown. */
   public static long revision(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written written -> written.revision();
@@ -184,12 +196,14 @@ public final class KvCalls {
     };
   }
 
-  /** The status of an operation that was applied, alone or in a batch. */
+  /** Returns the HTTP status of an operation that was applied, alone or in a batch. */
   public static int status(KvRequest operation, KvAnswer answer) {
     return status(creates(operation), answer);
   }
 
   /**
+   * Returns the HTTP status of an applied operation.
+   *
    * @param creates whether the operation may create its key
    */
   public static int status(boolean creates, KvAnswer answer) {
@@ -201,7 +215,6 @@ public final class KvCalls {
     };
   }
 
-  /** Whether the operation may create its key. */
   public static boolean creates(KvRequest operation) {
     return operation instanceof KvRequest.Write write && write.operation().createsKey();
   }
@@ -252,7 +265,9 @@ public final class KvCalls {
     return new HttpProblem(status, code, OutcomeCode.NOT_APPLIED, false, meta(answer), sentence);
   }
 
-  /** The answer does not match the request, which is a bug. */
+  /**
+   * Returns the error for a result whose type does not match the request, which indicates a bug.
+   */
   public HttpProblem unexpected(KvAnswer answer) {
     return HttpProblem.internal(meta(answer), "the group's answer does not fit the request");
   }

@@ -1,6 +1,7 @@
 /**
- * What the HTTP protocols and the operator's routes share: the headers of an operation, its way
- * through the gate, and its answer as a status or a problem.
+ * Request handling that the HTTP data APIs and the operator's routes share. This package parses an
+ * operation's headers, executes the operation through admission control, and maps the result to an
+ * HTTP status or a problem document.
  */
 @NullMarked
 package dev.flotilla.balancer.calls;

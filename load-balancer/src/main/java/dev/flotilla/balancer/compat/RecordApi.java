@@ -29,13 +29,13 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Appends numbered records: {@code POST /api/write {"data":"...","source":"..."}}.
  *
- * <p>Record N has the key {@code records/N}, with N in twenty digits. The key {@code records.last}
- * holds the last number given out, so a number is never used twice: not by another balancer, not
- * after a restart, and not after its record was deleted.
+ * <p>Record N has the key {@code records/N}, with N padded to twenty digits. An append first
+ * increments the counter {@code records.last} and then writes the record. A number is therefore
+ * never reused, even by another balancer, after a restart, or after its record was deleted.
  *
- * <p>A record that was refused gives its number back, unless another balancer has taken the next
- * one meanwhile. Gaps occur only in that case, or when a balancer stops or a write has an unknown
- * outcome between the two steps.
+ * <p>If the write is rejected, the number is released, unless another balancer has allocated the
+ * next one meanwhile. Gaps occur only in that case, or when a balancer stops or a write has an
+ * unknown outcome between the two steps.
  */
 public final class RecordApi {
   private static final int MAX_BODY_BYTES = 1 << 20;
@@ -46,14 +46,14 @@ public final class RecordApi {
   /** Limits retries when a record's key already exists. */
   private static final int MAX_ATTEMPTS = 64;
 
-  /** Keeps the search for the last record far from overflow. */
+  /** Caps the step of the exponential search for the last record, to prevent overflow. */
   private static final long MAX_STEP = 1L << 48;
 
   private static final long MAX_WAIT_SECONDS = 5;
 
   private final KvCalls calls;
 
-  /** Serialises this balancer's appends, so that a refused one can give its number back. */
+  /** Serialises this balancer's appends, so that a rejected append can release its number. */
   private final ReentrantLock lock = new ReentrantLock(true);
 
   public RecordApi(KvCalls calls) {
@@ -76,9 +76,9 @@ public final class RecordApi {
   }
 
   /**
-   * Appends a record. Blocks. Does not retry a write whose outcome is unknown.
+   * Appends a record and waits for the result. A write whose outcome is unknown is not retried.
    *
-   * @throws HttpProblem when it fails
+   * @throws HttpProblem if the append fails
    */
   private WebResponse append(Permit permit, byte[] record) {
     if (!acquireLock()) {
@@ -102,8 +102,9 @@ public final class RecordApi {
   }
 
   /**
-   * Moves the counter to the end of the records that follow a taken number without a gap. Data of
-   * format 1 has records and no counter.
+   * Advances the counter past the consecutive records that follow an existing one, using
+   * exponential search. This is needed for data in the earliest storage format (version 1), which
+   * has records but no counter.
    */
   private void skipRecordsAfter(Permit permit, long taken) {
     long last = taken;
@@ -115,7 +116,8 @@ public final class RecordApi {
       last += exists(permit, last + step) ? step : 0;
     }
     if (last > taken) {
-      // Refused if another balancer has moved the counter; the next attempt then looks again.
+      // The bounds reject this if another balancer has moved the counter. The next attempt checks
+      // again.
       add(permit, last - taken, last, last);
     }
   }

@@ -8,7 +8,10 @@ public final class SingleGroupStatus {
   private SingleGroupStatus() {}
 
   /**
-   * @param group the entry of the only group with keys in {@code groups}
+   * Copies the group's leader, size and members to the top level of the status document.
+   *
+   * @param group the element of the document's {@code groups} array that describes the only data
+   *     group
    */
   public static void addTo(ObjectNode status, JsonNode group) {
     status.set("leader", group.path("leaderNode"));

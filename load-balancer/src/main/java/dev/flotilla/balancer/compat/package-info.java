@@ -1,7 +1,7 @@
 /**
- * Externally defined interfaces that existing callers use: {@code POST /api/write}, and the
- * top-level fields {@code leader}, {@code clusterSize} and {@code nodes} of {@code GET
- * /api/status}. Their format must not change. New features belong to the main API.
+ * A compatibility layer for externally defined interfaces that existing callers use: {@code POST
+ * /api/write}, and the top-level fields {@code leader}, {@code clusterSize} and {@code nodes} of
+ * {@code GET /api/status}. These formats must not change. New features belong in the main API.
  */
 @NullMarked
 package dev.flotilla.balancer.compat;

@@ -35,8 +35,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits every gRPC call at the gate. While the call runs, its {@link Permit} is in the gRPC
- * context. A call over the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error text.
+ * Authenticates each gRPC call of the etcd API and passes it through admission control. While the
+ * call runs, its {@link Permit} is in the gRPC context. A call that exceeds the limits fails with
+ * {@code RESOURCE_EXHAUSTED} and etcd's error text.
  */
 public final class Admission implements ServerInterceptor {
   /** The permit of the current call. The interceptor closes it. */
@@ -45,7 +46,7 @@ public final class Admission implements ServerInterceptor {
   /** Whether the call fails while there is no leader, so that its client tries another address. */
   static final Context.Key<Boolean> NEEDS_LEADER = Context.keyWithDefault("hasleader", false);
 
-  /** Whether the answer is sent as JSON. */
+  /** Whether the call came through the JSON gateway, so that the response is sent as JSON. */
   public static final Context.Key<Boolean> IN_JSON = Context.keyWithDefault("json", false);
 
   public static final Status REFUSED =
@@ -108,11 +109,11 @@ public final class Admission implements ServerInterceptor {
   }
 
   /**
-   * Admits a call. Call {@link #end} once when it is over.
+   * Admits a call. The caller must invoke {@link #end} exactly once when the call is over.
    *
-   * @param session null = a port without TLS
-   * @param sentToken null = none
-   * @throws StatusRuntimeException the refusal
+   * @param session the TLS session, or null on a port without TLS
+   * @param sentToken the client's authentication token, or null if it sent none
+   * @throws StatusRuntimeException if the call is rejected
    */
   public Permit admit(
       MethodDescriptor<?, ?> method,
@@ -147,7 +148,9 @@ public final class Admission implements ServerInterceptor {
     return permit;
   }
 
-  /** Why the caller may not call the method; null = it may. */
+  /**
+   * Returns the error for a caller that may not call the method, or null if the call is allowed.
+   */
   private @Nullable StatusRuntimeException denial(
       Caller caller, boolean unknownToken, MethodDescriptor<?, ?> method) {
     if (unknownToken) {
@@ -172,7 +175,11 @@ public final class Admission implements ServerInterceptor {
     gate.disconnect(permit.caller());
   }
 
-  /** The context of an admitted call with this value of the header {@code hasleader}. */
+  /**
+   * Returns the gRPC context for an admitted call.
+   *
+   * @param hasLeader the value of etcd's {@code hasleader} header, or null if it is absent
+   */
   public static Context context(Context parent, Permit permit, @Nullable String hasLeader) {
     Context admitted = parent.withValue(PERMIT, permit);
     return "true".equals(hasLeader) ? admitted.withValue(NEEDS_LEADER, true) : admitted;
@@ -183,12 +190,12 @@ public final class Admission implements ServerInterceptor {
     return token == null ? headers.get(AUTHORIZATION) : token;
   }
 
-  /** Whether calls of this method stay open and mostly wait. */
+  /** Returns whether calls of this method stay open and mostly wait, as watches do. */
   public static boolean waits(MethodDescriptor<?, ?> method) {
     return WAITING.contains(method.getFullMethodName());
   }
 
-  /** The name of a caller that connects from there. */
+  /** Returns the IP address that identifies a caller with this remote address. */
   public static String address(@Nullable SocketAddress remote) {
     return remote instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()
@@ -199,7 +206,10 @@ public final class Admission implements ServerInterceptor {
     private final ServerCall<Q, ?> call;
     private final Permit permit;
 
-    /** A stream of requests is neither counted nor checked here: it has many small ones. */
+    /**
+     * Whether the client sends a single message. Request streams consist of many small messages, so
+     * this listener neither charges memory nor rechecks permissions for them.
+     */
     private final boolean oneRequest;
 
     private boolean refused;

@@ -22,9 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The live balancers of one etcd group, for its member list. Each balancer keeps a key in {@code
- * meta} with a lease, and follows those of the others. While {@code meta} has no leader, the list
- * stays as it is.
+ * Tracks the live balancers that serve one group over the etcd API, for etcd's member list. Each
+ * balancer registers a leased key in the metadata group ({@code meta}), and watches the keys of the
+ * other balancers. While the metadata group has no leader, the list remains unchanged.
  */
 public final class BalancerList implements AutoCloseable {
   private static final int TTL_SECONDS = 30;
@@ -40,7 +40,7 @@ public final class BalancerList implements AutoCloseable {
   private final MetaFollower follower;
   private volatile List<String> clientUrls = List.of();
 
-  /** The lease that holds this balancer's key; 0 = none yet. */
+  /** The lease to which this balancer's key is attached, or 0 before registration. */
   private volatile long lease;
 
   private volatile boolean closed;
@@ -62,7 +62,8 @@ public final class BalancerList implements AutoCloseable {
   }
 
   /**
-   * Adds this balancer to the list of a group. Empty when the cluster has no group {@code meta}.
+   * Registers this balancer in the list of a group. Returns empty if the cluster has no metadata
+   * group.
    */
   public static Optional<BalancerList> join(
       List<GroupView> groups,
@@ -102,7 +103,8 @@ public final class BalancerList implements AutoCloseable {
     return meta.execute(grant, CallOptions.DEFAULT)
         .thenCompose(granted -> {
           long id = granted.result().getLease();
-          // Named after the lease, because balancers behind one address have the same URL.
+          // The key is named after the lease, because balancers behind one address have the same
+          // URL.
           PutRequest.Builder put =
               PutRequest.newBuilder()
                   .setKey(ByteString.copyFromUtf8(prefix + Long.toHexString(id)))
@@ -127,7 +129,10 @@ public final class BalancerList implements AutoCloseable {
                 : register().thenApply(_ -> true));
   }
 
-  /** Leaves the list. If {@code meta} does not answer soon, the key ends with its lease. */
+  /**
+   * Deregisters this balancer. If the metadata group does not respond in time, the key expires with
+   * its lease.
+   */
   @Override
   public void close() {
     closed = true;

@@ -45,8 +45,11 @@ import java.util.function.UnaryOperator;
 record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
 
   /**
-   * @param text for the audit log
-   * @param change complete at once, unless a password is being hashed
+   * A change to the users and roles.
+   *
+   * @param text the description for the audit log
+   * @param change the update function, which is available immediately unless a password is being
+   *     hashed
    */
   private record Change(String text, CompletableFuture<UnaryOperator<AccessTable>> change) {
     Change(String text, UnaryOperator<AccessTable> change) {
@@ -63,7 +66,10 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
     addRoleMethods();
   }
 
-  /** On "authentication is not enabled", etcd's clients continue without credentials. */
+  /**
+   * Exchanges a password for a token. On the error "authentication is not enabled", etcd's clients
+   * continue without credentials.
+   */
   private CompletableFuture<AuthenticateResponse> authenticate(
       AuthenticateRequest request, EtcdCall call) {
     if (access.rules().isOpen()) {
@@ -227,13 +233,13 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         .build();
   }
 
-  // ---- answers ----
+  // ---- responses ----
 
   /**
-   * Adds a method that answers from the rules that this balancer knows.
+   * Registers a read-only method that is served from this balancer's copy of the access rules.
    *
-   * @param isOwn whether a request is about this user, who may then ask without being an
-   *     administrator
+   * @param isOwn tests whether a request concerns the calling user, who then needs no administrator
+   *     privilege
    */
   private <Q, A extends Message> void read(
       MethodDescriptor<Q, A> method,
@@ -243,7 +249,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         method,
         (request, call) -> {
           Permit permit = call.permit();
-          // A certificate or JWT with roles of its own may have the name of an unrelated user.
+          // A certificate or JWT that carries its own roles may have the name of an unrelated user.
           Principal principal = permit.caller().principal();
           boolean own =
               principal != null
@@ -263,7 +269,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         });
   }
 
-  /** Adds a method that changes the rules, and answers with nothing but a header. */
+  /** Registers a method that changes the access rules, and whose response has only a header. */
   private <Q, A extends Message> void change(
       MethodDescriptor<Q, A> method, Function<Q, Change> change) {
     A empty = method.parseResponse(InputStream.nullInputStream());

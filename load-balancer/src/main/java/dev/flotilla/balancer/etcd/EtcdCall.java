@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * The context of an etcd call in progress.
  *
  * @param permit the client's permissions and memory quota
- * @param deadline null = the router's default
+ * @param deadline the client's deadline, or null to use the router's default timeout
  * @param needsLeader whether the call fails instead of waiting while there is no leader
- * @param operation hears what its requests wait for; null = nobody does
+ * @param operation collects the call's latency breakdown, or null if the call is not recorded
  */
 record EtcdCall(
     Permit permit,
@@ -24,7 +24,7 @@ record EtcdCall(
     boolean needsLeader,
     @Nullable OpenOperation operation) {
 
-  /** How long an answer waits for memory. */
+  /** The maximum time to wait for memory for a response. */
   private static final long MEMORY_WAIT_NANOS = 5_000_000_000L;
 
   EtcdCall(Permit permit, @Nullable Deadline deadline, boolean needsLeader) {
@@ -35,7 +35,7 @@ record EtcdCall(
     return new EtcdCall(permit, deadline, needsLeader, open);
   }
 
-  /** The call that the current thread has just received. */
+  /** Returns the call of the current gRPC context. */
   static EtcdCall current() {
     Permit permit = Admission.PERMIT.get();
     if (permit == null) {
@@ -44,19 +44,21 @@ record EtcdCall(
     return new EtcdCall(permit, Context.current().getDeadline(), Admission.NEEDS_LEADER.get());
   }
 
-  /** Options for the next request of this call. */
+  /** Returns the options for this call's next request to the group, with the remaining timeout. */
   CallOptions options() {
     CallOptions left = deadline == null ? CallOptions.DEFAULT : new CallOptions(leftNanos(), null);
     return operation == null ? left : operation.timed(left);
   }
 
-  /** The user who calls; empty without one. */
+  /** Returns the caller's user name, or an empty string if the caller is not authenticated. */
   String user() {
     Principal principal = permit.caller().principal();
     return principal == null ? "" : principal.user();
   }
 
-  /** Waits for memory for a part of the answer. Completes with an error when there is none. */
+  /**
+   * Reserves memory for part of the response. The future fails if none becomes available in time.
+   */
   CompletableFuture<@Nullable Void> reserve(int bytes) {
     return permit
         .reserve(bytes, Math.min(leftNanos(), MEMORY_WAIT_NANOS))

@@ -24,7 +24,7 @@ record EtcdCluster(EtcdIdentity identity, HostCluster host) {
     methods.refuse(ClusterGrpc.getMemberPromoteMethod(), request -> refusal(request.getID()));
   }
 
-  /** In the order of their addresses. */
+  /** Returns the members, sorted by client URL. */
   List<EtcdIdentity> members() {
     return Stream.concat(Stream.of(identity.clientUrl()), host.clientUrls().stream())
         .distinct()
@@ -37,7 +37,10 @@ record EtcdCluster(EtcdIdentity identity, HostCluster host) {
     return members().stream().anyMatch(member -> member.memberId() == id);
   }
 
-  /** No balancer leads, but tools expect all members to name the same one. */
+  /**
+   * Returns the id of the member that is reported as the leader. Balancers have no leader, but
+   * tools expect all members to report the same one.
+   */
   long leader() {
     return members().getFirst().memberId();
   }

@@ -5,7 +5,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;
 
-/** Codes and texts of errors. Clients compare the texts with etcd's, so they must match exactly. */
+/**
+ * Creates the gRPC errors of the etcd API. Clients compare the messages with etcd's, so they must
+ * match exactly.
+ */
 final class EtcdErrors {
   static final String PREFIX = "etcdserver: ";
 
@@ -19,7 +22,10 @@ final class EtcdErrors {
     return (PREFIX + "no leader").equals(statusOf(error).getDescription());
   }
 
-  /** Also used for a write with an unknown outcome: clients do not retry writes automatically. */
+  /**
+   * Returns the timeout error, which also reports a write whose outcome is unknown. Clients do not
+   * retry writes automatically.
+   */
   static StatusRuntimeException timedOut() {
     return error(Status.UNAVAILABLE, "request timed out");
   }
@@ -28,12 +34,12 @@ final class EtcdErrors {
     return error(Status.RESOURCE_EXHAUSTED, "too many requests");
   }
 
-  /** Clients with a password log in again after this. */
+  /** Returns the error on which clients that have a password log in again. */
   static StatusRuntimeException invalidToken() {
     return error(Status.UNAUTHENTICATED, "invalid auth token");
   }
 
-  /** The answer to a client that has not logged in. */
+  /** Returns the error for a client that has not logged in. */
   static StatusRuntimeException noUser() {
     return error(Status.INVALID_ARGUMENT, "user name is empty");
   }
@@ -54,7 +60,7 @@ final class EtcdErrors {
     return error(Status.OUT_OF_RANGE, "mvcc: required revision has been compacted");
   }
 
-  /** For etcd features that this store does not implement. */
+  /** Returns the error for an etcd feature that this store does not implement. */
   static StatusRuntimeException unsupported(String why) {
     return error(Status.UNIMPLEMENTED, why);
   }
@@ -64,7 +70,10 @@ final class EtcdErrors {
   }
 
   /**
-   * @param message detail from the state machine; omitted where the text must match etcd's
+   * Maps a status of the state machine to etcd's error.
+   *
+   * @param message the state machine's detail message, which is omitted where the text must match
+   *     etcd's
    */
   static StatusRuntimeException of(dev.flotilla.proto.mvcc.v1.Status status, String message) {
     return switch (status) {
@@ -134,7 +143,7 @@ final class EtcdErrors {
     return Status.UNKNOWN.withDescription(text).asRuntimeException();
   }
 
-  /** The status that a future of this package failed with. */
+  /** Returns the gRPC status of a failed future's exception, or INTERNAL if it carries none. */
   static Status statusOf(Throwable error) {
     Throwable cause =
         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;

@@ -12,7 +12,7 @@ final class EtcdHealth {
 
   static void addTo(MethodTable methods) {
     methods.local(HealthGrpc.getCheckMethod(), EtcdHealth::check);
-    // The stream stays open, because the answer could change.
+    // The stream stays open, because the health protocol uses it to report later status changes.
     methods.open(HealthGrpc.getWatchMethod(), (request, client) -> client.onNext(status(request)));
   }
 

@@ -8,9 +8,10 @@ import java.security.NoSuchAlgorithmException;
 /**
  * The cluster and member identity reported to etcd's clients.
  *
- * @param clusterId the same at all balancers; each group is an etcd cluster of its own
+ * @param clusterId identifies the Raft group, which appears as a separate etcd cluster; all
+ *     balancers report the same id
  * @param memberId identifies this balancer, which appears as an etcd member
- * @param clientUrl where clients reach the balancer
+ * @param clientUrl the URL at which clients reach the balancer
  */
 record EtcdIdentity(long clusterId, long memberId, String clientUrl) {
 
@@ -18,12 +19,12 @@ record EtcdIdentity(long clusterId, long memberId, String clientUrl) {
     return of(hash(flotillaClusterId + "/" + group), clientUrl);
   }
 
-  /** Of the balancer at this address; the same whichever balancer is asked. */
+  /** Returns the identity of the balancer at this URL. Every balancer computes the same result. */
   static EtcdIdentity of(long clusterId, String clientUrl) {
     return new EtcdIdentity(clusterId, hash(clusterId + "/" + clientUrl), clientUrl);
   }
 
-  /** Never 0, which means "no id". */
+  /** Hashes the text to an id. The result is never 0, which means "no id" in etcd. */
   private static long hash(String text) {
     try {
       byte[] digest =

@@ -32,11 +32,15 @@ import java.util.function.Predicate;
 /** etcd's KV service: reads, writes, transactions and compaction. */
 record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim space) {
 
-  /** A transaction's answer ends with the value that reaches this size. */
+  /**
+   * The memory to reserve for a transaction's response. This is the group's default size limit for
+   * a result, which the last value may exceed.
+   */
   private static final int TXN_ANSWER_BYTES = 4 << 20;
 
   /**
-   * Locks and compare-and-swap loops read no more. Reserving for them would let few run at once.
+   * Writes that return at most this many keys reserve no memory. This covers locks and
+   * compare-and-swap loops, whose concurrency a reservation would limit severely.
    */
   private static final int FEW_KEYS = 2;
 
@@ -49,7 +53,10 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
     methods.unary(MigrationGrpc.getRaiseRevisionMethod(), this::raiseRevision);
   }
 
-  /** The frequent methods. The answer for a range of several keys has no limit of its own. */
+  /**
+   * Returns the frequently used methods that have a fast path which bypasses grpc-java. Requests
+   * for key ranges do not qualify, because the size of their responses is unbounded.
+   */
   List<SmallCall.Method<?>> smallMethods(RecordedCalls records) {
     return List.of(
         new SmallCall.Method<>(
@@ -103,8 +110,9 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
   }
 
   /**
-   * A write cannot be repeated for its answer, so it waits for memory first. One that returns few
-   * keys reserves none, and waits only while earlier answers exceed the limit.
+   * Executes a transaction that writes. A write cannot be repeated to fetch its response again, so
+   * memory is reserved first. A write that returns few keys reserves none, and waits only while
+   * earlier responses exceed the memory limit.
    */
   private CompletableFuture<TxnResponse> write(TxnRequest txn, EtcdCall call) {
     long keys = returnedKeys(txn);
@@ -120,7 +128,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
     });
   }
 
-  /** How many keys the answer has at most. */
+  /** Returns an upper bound on the number of keys in the response. */
   private static long returnedKeys(TxnRequest txn) {
     return Math.max(returnedKeys(txn.getSuccessList()), returnedKeys(txn.getFailureList()));
   }
@@ -165,7 +173,8 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
   }
 
   /**
-   * A large answer is kept if there is memory for it now, and otherwise read again when there is.
+   * Reads, and reserves memory if the response is large. If no memory is free, the response is
+   * discarded, and the read is repeated once the memory has been reserved.
    */
   private CompletableFuture<MvccAnswer.Read> readWithMemory(
       MvccRequest.Read request, EtcdCall call, int reservedBytes) {
@@ -177,7 +186,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
               || call.permit().tryReserve(bytes - reservedBytes)) {
             return CompletableFuture.completedFuture(answer);
           }
-          // A call that holds memory must not wait for more: two might wait for each other.
+          // A call that holds memory must not wait for more, because two such calls could deadlock.
           return reservedBytes == 0
               ? call.reserve(bytes).thenCompose(_ -> readWithMemory(request, call, bytes))
               : CompletableFuture.failedFuture(EtcdErrors.tooManyRequests());
@@ -208,6 +217,10 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 
+  /**
+   * Raises the store's revision, which is an extension for migrations from etcd. The command
+   * requires the feature level (the cluster-wide version that enables new formats) of release 0.2.
+   */
   private CompletableFuture<RaiseRevisionResponse> raiseRevision(
       RaiseRevision request, EtcdCall call) {
     if (cluster.level() < Levels.V0_2) {

@@ -19,7 +19,10 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RevokeLease;
 import java.util.concurrent.CompletableFuture;
 
-/** etcd's Lease service. */
+/**
+ * Implements etcd's Lease service. Unlike in etcd, a lease is owned by the user who created it, and
+ * access to other users' leases is restricted.
+ */
 final class EtcdLease {
   /** Estimated size of a page of up to 1,000 ids or keys. */
   private static final int PAGE_BYTES = 64 << 10;

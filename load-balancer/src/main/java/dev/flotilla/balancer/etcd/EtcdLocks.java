@@ -69,7 +69,7 @@ final class EtcdLocks {
             LockResponse.newBuilder().setHeader(acquired.header()).setKey(acquired.key()).build());
   }
 
-  /** Succeeds even if the key no longer exists. */
+  /** Deletes the lock's key. The call succeeds even if the key no longer exists. */
   private CompletableFuture<UnlockResponse> unlock(UnlockRequest request, EtcdCall call) {
     RequestOp delete = LockKeys.delete(request.getKey());
     return store
@@ -112,7 +112,7 @@ final class EtcdLocks {
         });
   }
 
-  /** Does nothing if the caller is no longer the leader. */
+  /** Gives up the leadership, or does nothing if the caller is no longer the leader. */
   private CompletableFuture<ResignResponse> resign(ResignRequest request, EtcdCall call) {
     LeaderKey leader = request.getLeader();
     TxnRequest.Builder delete =
@@ -131,7 +131,10 @@ final class EtcdLocks {
     return store.execute(txn.build(), call);
   }
 
-  /** Revision 0 would match a missing key; -1 never matches. */
+  /**
+   * Returns the create revision that the leader's key must have. Revision 0 would match a missing
+   * key, so it is replaced by -1, which never matches.
+   */
   private static long term(LeaderKey leader) {
     return leader.getRev() == 0 ? -1 : leader.getRev();
   }

@@ -74,7 +74,8 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space)
   }
 
   /**
-   * The only alarm is a full disk. It ends by itself when there is room, so disarming ends none.
+   * Handles an alarm request. The only alarm is NOSPACE, which clears automatically when disk space
+   * is available, so disarming has no effect.
    */
   private AlarmResponse alarm(AlarmRequest request) {
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
@@ -117,7 +118,9 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space)
         .build();
   }
 
-  /** Never 0, which would be left out of JSON. */
+  /**
+   * Returns the store's hash as 32 bits. The result is never 0, because JSON would omit that value.
+   */
   private static int hash(MvccAnswer.Read state) {
     int hash = Long.hashCode(state.result().getState().getHash());
     return hash == 0 ? 1 : hash;

@@ -23,7 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** etcd's gRPC services over one group with an ordered keyspace. */
+/**
+ * Assembles etcd's gRPC services on top of one Raft group that stores ordered, multi-version keys.
+ */
 public final class EtcdServices implements AutoCloseable {
   /**
    * The etcd version reported to clients. Some clients require it for progress requests, which
@@ -43,12 +45,14 @@ public final class EtcdServices implements AutoCloseable {
   private final List<SmallCall.Method<?>> smallMethods;
 
   /**
+   * Creates the services.
+   *
    * @param clusterId hashed into the numeric cluster id that clients see
-   * @param clientUrl where clients reach this balancer's etcd port, such as {@code
-   *     http://10.0.0.1:2379}; advertised in the member list
-   * @param access users and roles, which clients may change here too
-   * @param loop an event loop: it runs tasks one after another
-   * @param network that the server of these services uses
+   * @param clientUrl the URL of this balancer's etcd port, such as {@code http://10.0.0.1:2379},
+   *     which the member list advertises
+   * @param access the users and roles, which clients can change through the Auth service
+   * @param loop an event loop, which must run its tasks sequentially
+   * @param network the network that the server of these services uses
    */
   public EtcdServices(
       MvccService service,
@@ -115,7 +119,7 @@ public final class EtcdServices implements AutoCloseable {
     return definitions;
   }
 
-  /** The methods among the definitions whose small calls can run without gRPC. */
+  /** Returns the methods whose small requests have a fast path that bypasses grpc-java. */
   public List<SmallCall.Method<?>> smallMethods() {
     return smallMethods;
   }

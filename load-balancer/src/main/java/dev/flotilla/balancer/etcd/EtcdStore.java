@@ -16,13 +16,14 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends commands and queries to the mvcc group. Futures fail with etcd's errors.
+ * Sends commands and queries to the Raft group that stores etcd's keys. The returned futures fail
+ * with etcd's errors.
  *
- * <p>The methods with an {@link EtcdCall} check the client's permissions. The methods with {@link
- * CallOptions} are for the balancer's own requests.
+ * <p>The methods that take an {@link EtcdCall} check the client's permissions. The methods that
+ * take {@link CallOptions} are for the balancer's own requests.
  */
 record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
-  /** Requests above this size are refused, as by etcd. */
+  /** The maximum size of a request, which is the same as in etcd. */
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   private static final Query STATE =
@@ -67,7 +68,10 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
     return execute(Command.newBuilder().setTxn(txn).build(), call);
   }
 
-  /** Completes when the client may execute the command. Nothing has been written if it fails. */
+  /**
+   * Checks that the client may execute the command, without writing anything. The future fails if
+   * permission is denied.
+   */
   CompletableFuture<?> authorise(Command command, EtcdCall call) {
     KvAnswer.Failed refused = call.permit().decide(new MvccRequest.Execute(group, command));
     return refused == null

@@ -9,26 +9,34 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What etcd's services need of the cluster around their group. Only {@link #checkpoint} blocks. */
+/**
+ * The view that the etcd services have of the surrounding Flotilla cluster. "The group" is the Raft
+ * group that stores etcd's keys. Only {@link #checkpoint} blocks.
+ */
 public interface HostCluster {
-  /** See {@link dev.flotilla.proto.level.Levels}. */
+  /**
+   * Returns the feature level, the cluster-wide version that enables new formats. See {@link
+   * dev.flotilla.proto.level.Levels}.
+   */
   int level();
 
   /** Whether the group refuses writes because its leader's disk is full. */
   boolean isDiskFull();
 
-  /** Where clients reach this group at the live balancers. May lack this balancer. */
+  /**
+   * Returns the URLs at which the live balancers serve the group. This balancer's URL may be
+   * missing.
+   */
   Collection<String> clientUrls();
 
-  /** The name of the group. */
   String groupName();
 
   /** Pins a checkpoint of the group, with every write that was acknowledged before the call. */
   SourceCheckpoint checkpoint() throws SourceException;
 
-  /** The ids of the groups with sharded keys. */
+  /** Returns the ids of the groups that store the hash-sharded keys of the Redis and HTTP APIs. */
   List<Integer> shardedGroups();
 
-  /** Sends a request in a sharded group's own format. */
+  /** Sends an already serialized request to one of the {@link #shardedGroups}. */
   CompletableFuture<RawAnswer> execute(RawRequest request, CallOptions options);
 }

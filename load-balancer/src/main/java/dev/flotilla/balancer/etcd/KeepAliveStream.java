@@ -13,15 +13,18 @@ import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's stream of lease renewals. State is confined to the event loop. Responses are sent in
- * request order.
+ * Serves one client's {@code LeaseKeepAlive} stream. Responses are sent in request order. State is
+ * confined to the event loop.
  */
 final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     implements StreamObserver<LeaseKeepAliveRequest> {
   /** Maximum number of unanswered renewals per stream. */
   private static final int MAX_STREAM_RENEWALS = 1_000;
 
-  /** How many leases a stream remembers as its caller's own. Each other one costs a read. */
+  /**
+   * The maximum number of leases whose ownership check is cached. Checking any other lease costs a
+   * read.
+   */
   private static final int MAX_REMEMBERED = 1_000;
 
   private final LeaseRenewals renewals;
@@ -63,7 +66,8 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   }
 
   /**
-   * Another user's lease is answered like one that does not exist, so the stream's others go on.
+   * Starts the queued renewals in order. Another user's lease is reported as nonexistent, so that
+   * the stream's other renewals can continue.
    */
   private void renewWaiting() {
     while (!checking && !ended && !waiting.isEmpty()) {
@@ -93,7 +97,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   }
 
   private void renew(long lease, boolean permitted) {
-    // No lease has the id 0. Renewing it keeps the answers in order.
+    // A forbidden lease is replaced by id 0, which never exists. This keeps the responses in order.
     var _ =
         renewals
             .renew(permitted ? lease : 0)

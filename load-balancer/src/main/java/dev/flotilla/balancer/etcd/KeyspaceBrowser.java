@@ -26,30 +26,36 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pages of an etcd keyspace for one request of the dashboard, with the rights that the caller has
- * at etcd's port. The methods block, and fail with etcd's errors as {@link
- * io.grpc.StatusRuntimeException}.
+ * Lists the keys, locks and leases of an etcd keyspace (the keys that one group serves over the
+ * etcd API) page by page, for one dashboard request. The caller has the same permissions as on the
+ * etcd port. The methods block, and throw etcd's errors as {@link io.grpc.StatusRuntimeException}.
  */
 public final class KeyspaceBrowser {
   private static final int PAGE_BYTES = 1 << 20;
 
-  /** Locks have no index, so a page of them is what this many keys hold. */
+  /** The maximum number of keys to scan for one page of locks, which have no index. */
   private static final int SEARCHED_KEYS = 10_000;
 
   private static final int SHOWN_KEYS_OF_LEASE = 5;
 
   /**
-   * @param next where the next page begins; null after the last one
+   * A page of results.
+   *
+   * @param next the cursor of the next page, or null if this is the last page
    */
   public record Page<T, C>(List<T> items, @Nullable C next) {}
 
   /**
-   * @param keys the first of its keys that the caller may read
+   * A lease in a listing.
+   *
+   * @param keys the first few attached keys that the caller may read
    */
   public record LeaseEntry(long id, LeaseInfo info, List<ByteString> keys, boolean moreKeys) {}
 
   /**
-   * @param holder its key, without the value
+   * A lock or election in a listing.
+   *
+   * @param holder the holder's key, without its value
    */
   public record LockEntry(ByteString name, KeyValue holder, int waiters) {}
 
@@ -89,7 +95,7 @@ public final class KeyspaceBrowser {
     return new Page<>(kvs, page.getNextKey().isEmpty() ? null : page.getNextKey());
   }
 
-  /** Locks and elections, each on the page that has its holder's key. */
+  /** Lists locks and elections. Each appears on the page that covers its holder's key. */
   public Page<LockEntry, ByteString> locks(KeyInterval range, int limit) {
     Page<KeyValue, ByteString> searched = read(range, SEARCHED_KEYS, true);
     Map<ByteString, Optional<LockEntry>> byName = new HashMap<>();
@@ -110,9 +116,9 @@ public final class KeyspaceBrowser {
     return new Page<>(locks, searched.next());
   }
 
-  /** Empty if it has been released meanwhile. */
+  /** Reads a lock's holder and counts its waiters. Returns empty if the lock has been released. */
   private Optional<LockEntry> lock(ByteString name) {
-    // The page keeps only the holder, so the memory for the other contenders is given back.
+    // Only the holder is kept, so a child permit releases the memory used for the other contenders.
     try (Permit permit = call.permit().sequentialChild()) {
       EtcdCall step = new EtcdCall(permit, null, true);
       List<KeyValue> contenders =
@@ -128,9 +134,10 @@ public final class KeyspaceBrowser {
   }
 
   /**
-   * The caller's leases. The page ends with one of them, so that it reveals no other lease's id.
+   * Lists the caller's leases. The cursor is always one of these leases, so that it does not reveal
+   * the id of another user's lease.
    *
-   * @param after the last id of the page before; null for the first page
+   * @param after the last id of the previous page, or null for the first page
    */
   public Page<LeaseEntry, Long> leases(@Nullable Long after, int limit) {
     ListLeases.Builder list = ListLeases.newBuilder();
@@ -156,7 +163,7 @@ public final class KeyspaceBrowser {
     }
   }
 
-  /** Empty if it has ended meanwhile. */
+  /** Reads a lease, or returns empty if it has expired or been revoked. */
   private Optional<LeaseEntry> lease(long id) {
     Query query =
         Query.newBuilder().setLease(GetLease.newBuilder().setId(id).setKeys(true)).build();

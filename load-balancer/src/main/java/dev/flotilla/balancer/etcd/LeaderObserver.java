@@ -16,9 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams an election's current leader, then every change of the leader or its value. Watches the
- * leader's key. When the key is deleted, reads the leader at that revision, so no leader is
- * skipped. State is confined to the event loop.
+ * Serves etcd's {@code Election.Observe} call, which streams the current leader and then every
+ * change of the leader or its value. The observer watches the leader's key. When that key is
+ * deleted, it reads the leader at the revision of the deletion, so no leader is skipped. State is
+ * confined to the event loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
@@ -40,7 +41,9 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   }
 
   /**
-   * @param revision at which to read the leader; 0 = current
+   * Reads the leader and starts watching it.
+   *
+   * @param revision the revision at which to read, or 0 for the current one
    */
   private void lookUp(long revision) {
     // Reads the state first, so that the range read is at least as recent.
@@ -70,6 +73,8 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
   }
 
   /**
+   * Watches for the next change of the leader.
+   *
    * @param hasLeader true if the interval is the leader's key, false if it is the election's prefix
    */
   private void watch(KeyInterval interval, boolean hasLeader, long from, MvccAnswer.Read now) {

@@ -39,9 +39,9 @@ final class LeaseRenewals {
   }
 
   /**
-   * Must be called on the loop.
+   * Queues a renewal. This method must be called on the event loop.
    *
-   * @return completes on the loop, in the order of the calls
+   * @return a future that completes on the event loop, in the order of the calls
    */
   CompletableFuture<LeaseKeepAliveResponse> renew(long lease) {
     Renewal renewal = new Renewal(lease, new CompletableFuture<>());
@@ -66,8 +66,8 @@ final class LeaseRenewals {
         execute(renew.build()),
         (answer, error) -> {
           if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
-            // Retries, because an error would end the streams and all clients would reconnect at
-            // once.
+            // Retries, because an error would end the streams and all clients would reconnect
+            // simultaneously.
             batch.reversed().forEach(waiting::addFirst);
             loop.retry(this::sendNext);
             return;
@@ -78,7 +78,10 @@ final class LeaseRenewals {
         });
   }
 
-  /** Never throws, because the renewals of all clients wait for this command's end. */
+  /**
+   * Sends the command. Failures are reported through the future and never thrown, because the
+   * renewals of all clients wait for that future.
+   */
   private CompletableFuture<MvccAnswer.Executed> execute(RenewLeases renew) {
     Command command = Command.newBuilder().setRenewLeases(renew).build();
     return CompletableFuture.completedFuture(command)

@@ -14,7 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** State shared by all {@link LockWaiter}s. Confined to the event loop. */
+/**
+ * The state that all calls waiting for etcd locks and elections ({@link LockWaiter}) share. A
+ * lock's queue is the set of its contenders' keys in the store. This class is confined to the event
+ * loop.
+ */
 final class LockQueues {
   private static final Logger LOG = LoggerFactory.getLogger(LockQueues.class);
   private static final int MAX_GRANTED = 10_000;
@@ -78,9 +82,9 @@ final class LockQueues {
   }
 
   /**
-   * Reads the key that holds a lock, with its value. The answer has no key if there is no holder.
+   * Reads the key that holds a lock, with its value. The response has no key if there is no holder.
    *
-   * @param revision 0 = the current one
+   * @param revision the revision at which to read, or 0 for the current one
    */
   static CompletableFuture<RangeResponse> holder(
       EtcdStore store, EtcdCall call, ByteString name, long revision) {

@@ -22,13 +22,17 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A call that waits for a lock or an election. It performs the steps of a {@link Contender}, and
- * leaves the queue when the call ends without success. State is confined to the event loop.
+ * An etcd {@code Lock} or {@code Campaign} call that waits to acquire a lock. The waiter performs
+ * the reads and writes that its {@link Contender}, the lock protocol's state machine, requests. If
+ * the call ends without success, the waiter deletes its key from the lock's queue. State is
+ * confined to the event loop.
  */
 final class LockWaiter<A> extends OpenCall<A> {
   /**
-   * @param key exists for as long as the lock is held
-   * @param createRevision the fencing token: each holder has a greater one than those before
+   * An acquired lock.
+   *
+   * @param key the key that exists for as long as the lock is held
+   * @param createRevision the fencing token, which is greater than that of every earlier holder
    */
   record Acquired(ByteString key, long createRevision, long lease, ResponseHeader header) {}
 
@@ -47,16 +51,16 @@ final class LockWaiter<A> extends OpenCall<A> {
   private long lease;
   private Contender contender;
 
-  /** Whether the call has seen its place in the queue. */
+  /** Whether the call has read its position in the lock's queue at least once. */
   private boolean waited;
 
   private boolean granted;
 
   /**
-   * Must be called from the gRPC service method.
+   * Starts waiting. This constructor must be called from the gRPC service method.
    *
-   * @param lease 0 = create a lease
-   * @param expiredMessage text of the error when the lease ends while the call waits
+   * @param lease the lease for the lock's key, or 0 to create one
+   * @param expiredMessage the error text to use if the lease ends while the call waits
    */
   LockWaiter(
       LockQueues queues,
@@ -105,7 +109,10 @@ final class LockWaiter<A> extends OpenCall<A> {
         });
   }
 
-  /** Sends the next request. Waiting and success follow only from a read. */
+  /**
+   * Sends the contender's next write or read. The other steps, waiting and acquiring, only ever
+   * follow a read, so {@link #read} handles them.
+   */
   private void advance() {
     if (ended) {
       removeKey();

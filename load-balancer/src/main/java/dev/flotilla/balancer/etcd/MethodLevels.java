@@ -13,7 +13,10 @@ import dev.flotilla.proto.health.v1.HealthGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.Map;
 
-/** The privilege level required by each method. Key permissions are checked separately. */
+/**
+ * The privilege that each gRPC method of the etcd API requires. Key permissions are checked
+ * separately.
+ */
 public final class MethodLevels {
   private static final Map<String, Level> BY_SERVICE =
       Map.of(
@@ -27,14 +30,14 @@ public final class MethodLevels {
           MaintenanceGrpc.SERVICE_NAME, Level.OPERATE,
           AuthGrpc.SERVICE_NAME, Level.ADMIN);
 
-  /** Methods that require a lower level than their service. */
+  /** The methods that require a lower privilege than the rest of their service. */
   private static final Map<String, Level> BY_METHOD =
       Map.of(
           AuthGrpc.getAuthenticateMethod().getFullMethodName(),
           Level.ANYONE,
           AuthGrpc.getAuthStatusMethod().getFullMethodName(),
           Level.ANYONE,
-          // These two answer a user about that user and their roles only.
+          // With these two methods, ordinary users can read only their own account and roles.
           AuthGrpc.getUserGetMethod().getFullMethodName(),
           Level.USER,
           AuthGrpc.getRoleGetMethod().getFullMethodName(),

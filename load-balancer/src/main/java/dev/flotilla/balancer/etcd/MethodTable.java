@@ -16,17 +16,20 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * The handlers of gRPC methods. A handler of a method with one answer returns that answer or fails
- * with etcd's error; the table sends either to the client.
+ * Collects the handlers of the etcd API's gRPC methods, and builds the service definitions. A unary
+ * handler returns a response or fails with etcd's error, and the table sends either to the client.
  */
 final class MethodTable {
-  /** Answers a call, or fails with a {@link StatusRuntimeException}. */
+  /**
+   * Handles a unary call. The future fails with a {@link StatusRuntimeException} to report an
+   * error.
+   */
   @FunctionalInterface
   interface UnaryHandler<Q, A> {
     CompletableFuture<A> answer(Q request, EtcdCall call);
   }
 
-  /** By service name. */
+  /** The service builders, keyed by service name. */
   private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
 
   private final RecordedCalls records;
@@ -52,17 +55,19 @@ final class MethodTable {
     add(method, ServerCalls.asyncUnaryCall(send));
   }
 
-  /** A method that is answered without asking the store. */
+  /** Registers a unary method that is served without querying the store. */
   <Q, A> void local(MethodDescriptor<Q, A> method, Function<Q, A> handler) {
     unary(method, (request, _) -> CompletableFuture.completedFuture(request).thenApply(handler));
   }
 
-  /** A method that always fails. */
+  /** Registers a method that always fails. */
   <Q, A> void refuse(MethodDescriptor<Q, A> method, Function<Q, StatusRuntimeException> reason) {
     open(method, (request, client) -> client.onError(reason.apply(request)));
   }
 
-  /** A method with one request, whose handler answers and ends the call itself. */
+  /**
+   * Registers a single-request method whose handler sends the responses and ends the call itself.
+   */
   <Q, A> void open(MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
     add(
         method,
@@ -71,7 +76,10 @@ final class MethodTable {
             : ServerCalls.<Q, A>asyncServerStreamingCall(handler::accept));
   }
 
-  /** The same for a method that waits until its caller has a lock. */
+  /**
+   * Registers a method that waits for a lock. Works like {@link #open}, and also counts each call
+   * in the load statistics.
+   */
   <Q, A> void waiting(MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
     open(
         method,
@@ -81,7 +89,7 @@ final class MethodTable {
         });
   }
 
-  /** A method with a stream in both directions. */
+  /** Registers a bidirectional streaming method. */
   <Q, A> void stream(MethodDescriptor<Q, A> method, ServerCalls.BidiStreamingMethod<Q, A> handler) {
     add(method, ServerCalls.asyncBidiStreamingCall(handler));
   }

@@ -6,7 +6,10 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/** A call that stays open: a stream, or the wait for a lock. Its state is confined to the loop. */
+/**
+ * The base class of long-lived etcd calls: streams, and calls that wait for a lock. State is
+ * confined to the event loop.
+ */
 abstract class OpenCall<A> {
   final EtcdStore store;
   final EventFeed feed;
@@ -16,7 +19,10 @@ abstract class OpenCall<A> {
   boolean ended;
   private final OpenCalls calls;
 
-  /** Must be called from the service method: gRPC rejects handlers that are set later. */
+  /**
+   * Installs the cancellation handler. This constructor must be called from the service method,
+   * because gRPC rejects handlers that are set later.
+   */
   OpenCall(OpenCalls calls, EtcdCall call, StreamObserver<A> client) {
     this.calls = calls;
     this.store = calls.store;
@@ -32,10 +38,10 @@ abstract class OpenCall<A> {
     return call.needsLeader();
   }
 
-  /** Called every second. */
+  /** Performs periodic checks. This method is called once per second. */
   void tick(long nowNanos) {}
 
-  /** Called once, however the call ends. */
+  /** Releases the call's resources. This method is called exactly once, however the call ends. */
   void release() {}
 
   void fail(Status reason) {

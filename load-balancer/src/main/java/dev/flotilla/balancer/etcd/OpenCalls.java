@@ -10,14 +10,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tracks long-lived calls. Ends all of them on shutdown, and those that require a leader when there
- * is none. All methods must be called on the event loop.
+ * Tracks long-lived etcd calls, such as watch streams and waits for locks. All calls are ended on
+ * shutdown, and calls that require a leader are ended when the group has none. All methods must be
+ * called on the event loop.
  */
 final class OpenCalls {
   private static final long TICK_NANOS = 1_000_000_000L;
   private static final CallOptions LEADER_CHECK = new CallOptions(3 * TICK_NANOS, null);
 
-  /** A leader that is only busy also lets a check time out, so one timeout proves nothing. */
+  /**
+   * The number of consecutive failed checks after which the leader is considered lost. A single
+   * timeout may only mean that the leader is busy.
+   */
   private static final int MAX_TIMEOUTS = 3;
 
   final EtcdStore store;

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a range in pages, all at one revision, with memory reserved for them. */
+/**
+ * Executes one etcd {@code Range} request. The range is read in pages, all at the same revision,
+ * and memory is reserved as the response grows.
+ */
 final class RangeCall {
   /** Size limit of a page. Its last value may exceed the limit. */
   private static final int PAGE_BYTES = 1 << 20;
@@ -25,10 +28,12 @@ final class RangeCall {
   /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
   private static final int SMALL_BYTES = 16 << 10;
 
-  /** Base64, and the buffers in which the text grows, make an answer in JSON this much larger. */
+  /**
+   * The factor by which a JSON response needs more memory, because of base64 and growing buffers.
+   */
   private static final int JSON_FACTOR = 4;
 
-  /** An answer of this size is possible in JSON too, however little memory there is. */
+  /** The response size that is always allowed, even in JSON and with a small memory budget. */
   private static final int MIN_ANSWER_BYTES = 16 << 20;
 
   private static final long MAX_WAIT_NANOS = 60_000_000_000L;
@@ -116,6 +121,7 @@ final class RangeCall {
         wanted <= SMALL_BYTES
             ? CompletableFuture.completedFuture(true)
             : memory.growTo(Math.min(wanted * factor, memory.maxBytes()), waitNanos);
+    // Only one large response may grow at a time. Discards the pages, waits, and starts again.
     if (reserved == null) {
       dropPages();
       return once(memory.awaitTurn(waitNanos), () -> next(pages.first()));
@@ -135,7 +141,7 @@ final class RangeCall {
     return pages.response().toBuilder().setHeader(header).build();
   }
 
-  /** The keys that begin with a prefix. */
+  /** Returns a request for the keys that begin with the prefix. */
   static RangeRequest.Builder prefix(ByteString prefix) {
     return RangeRequest.newBuilder().setKey(prefix).setRangeEnd(KeyInterval.afterPrefix(prefix));
   }

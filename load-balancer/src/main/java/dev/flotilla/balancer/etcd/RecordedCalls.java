@@ -29,7 +29,10 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Gives each call of etcd's protocol one record, however many requests to the group it takes. */
+/**
+ * Records etcd calls for the load statistics and the slow log. Each call counts as one operation,
+ * regardless of how many requests to the group it needs.
+ */
 final class RecordedCalls {
   private static final Set<Status.Code> FAILURES =
       EnumSet.of(
@@ -38,7 +41,7 @@ final class RecordedCalls {
           Status.Code.RESOURCE_EXHAUSTED,
           Status.Code.INTERNAL);
 
-  /** What a request names. */
+  /** The keys that a request refers to, and whether it writes. */
   private record Subject(List<ByteString> keys, boolean writes) {
     static Subject reading(ByteString key) {
       return new Subject(List.of(key), false);
@@ -74,12 +77,15 @@ final class RecordedCalls {
     };
   }
 
-  /** For a call that mostly waits, such as one for a lock. It counts at once, without its time. */
+  /**
+   * Records a call immediately, without its duration. This suits calls that mostly wait, such as
+   * those for a lock.
+   */
   void count(MethodDescriptor<?, ?> method, Object request, Permit permit) {
     begin(nameOf(method), request, permit).end(OperationOutcome.OK, "", 0);
   }
 
-  /** As in {@code delete_range}. */
+  /** Returns the method's name in snake case, such as {@code delete_range}. */
   private static String nameOf(MethodDescriptor<?, ?> method) {
     return String.valueOf(method.getBareMethodName())
         .replaceAll("(?<=[a-z])(?=[A-Z])", "_")

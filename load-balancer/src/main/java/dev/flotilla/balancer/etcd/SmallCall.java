@@ -14,9 +14,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A parsed request with one answer of limited size. It needs no gRPC call or context to run. */
+/**
+ * A parsed unary etcd request whose response has a bounded size. Such a request can run on a fast
+ * path, without a grpc-java call or context.
+ */
 public final class SmallCall {
-  /** The status of any call whose timeout has passed, in etcd's words. */
+  /** The status of any call whose deadline has passed, with etcd's error text. */
   public static final Status TOO_LATE =
       Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
@@ -29,8 +32,8 @@ public final class SmallCall {
   /**
    * Executes the request.
    *
-   * @param deadline null = the router's default
-   * @param done gets the answer and OK, or null and the error; called on any thread
+   * @param deadline the client's deadline, or null to use the router's default timeout
+   * @param done receives the response and OK, or null and the error; may be called on any thread
    */
   public void execute(
       Permit permit,
@@ -48,7 +51,10 @@ public final class SmallCall {
             done.accept(answer, error == null ? Status.OK : failure(error, deadline)));
   }
 
-  /** The router gives up at the deadline with its last obstacle, such as a missing leader. */
+  /**
+   * Maps a failure to a status. At the deadline, the router reports the last transient error, such
+   * as a missing leader. This method converts that error to DEADLINE_EXCEEDED.
+   */
   private static Status failure(Throwable error, @Nullable Deadline deadline) {
     Status status = EtcdErrors.statusOf(error);
     boolean gaveUp =
@@ -57,7 +63,7 @@ public final class SmallCall {
     return gaveUp && deadline != null && deadline.isExpired() ? TOO_LATE : status;
   }
 
-  /** A method whose requests may be small calls. */
+  /** A gRPC method whose requests may qualify for the fast path. */
   public static final class Method<Q extends MessageLite> {
     private final MethodDescriptor<Q, ?> descriptor;
     private final Parser<Q> parser;
@@ -79,7 +85,10 @@ public final class SmallCall {
       return descriptor;
     }
 
-    /** Null if the request is malformed, or its answer may be large. Does not keep the buffer. */
+    /**
+     * Parses a request, or returns null if it is malformed or its response may be large. The buffer
+     * is not retained.
+     */
     public @Nullable SmallCall parse(ByteBuffer message) {
       try {
         Q request = parser.parseFrom(message);

@@ -25,20 +25,24 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Streams a checkpoint of the group as an {@link EtcdSnapshotFile}. Each call has a virtual thread,
- * which reads from the node only as fast as the client takes the bytes.
+ * Serves etcd's {@code Maintenance.Snapshot} call by streaming a checkpoint of the group as an
+ * {@link EtcdSnapshotFile}. Each call runs on a virtual thread, which reads from the node only as
+ * fast as the client consumes the bytes.
  */
 final class SnapshotCalls implements AutoCloseable {
-  /** Each call pins a checkpoint on a node, and reads all of it. */
+  /**
+   * The maximum number of concurrent calls. Each call pins a checkpoint on a node and reads all of
+   * it.
+   */
   static final int MAX_CALLS = 2;
 
-  /** A client that takes nothing for this long loses its call. */
+  /** The time after which a call fails if its client reads nothing. */
   static final Duration MAX_STALL = Duration.ofSeconds(30);
 
-  /** As in etcd. */
+  /** The payload size of one response message, which is the same as in etcd. */
   private static final int BLOB_BYTES = 32 << 10;
 
-  /** One read from the node. */
+  /** The memory reserved per call, which is the size of one read from the node. */
   private static final int MEMORY_BYTES = 1 << 20;
 
   private final EtcdStore store;
@@ -67,7 +71,7 @@ final class SnapshotCalls implements AutoCloseable {
     }
   }
 
-  /** Ends the running calls with an error, so that no client keeps a part of a file. */
+  /** Fails the running calls, so that no client mistakes a partial file for a complete one. */
   @Override
   public void close() {
     running.forEach(Transfer::cancel);
@@ -77,7 +81,7 @@ final class SnapshotCalls implements AutoCloseable {
     private final EtcdCall call;
     private final ServerCallStreamObserver<SnapshotResponse> client;
 
-    /** Released when the client takes more, or is gone. */
+    /** Signalled when the client can accept more data, or the call is cancelled. */
     private final Semaphore changed = new Semaphore(0);
 
     private volatile boolean cancelled;

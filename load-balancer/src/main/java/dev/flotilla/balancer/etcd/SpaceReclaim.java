@@ -11,13 +11,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Waits for the work by which groups give back disk space. A group's leader is asked; the other
- * replicas do the same work at the same time.
+ * Implements etcd's physical compaction and defragmentation by waiting until groups have reclaimed
+ * their disk space. Only each group's leader is polled; the other replicas do the same work
+ * concurrently.
  */
 record SpaceReclaim(EtcdStore store, HostCluster cluster, Timer timer) {
   private static final long POLL_NANOS = 50_000_000L;
 
-  /** Ten minutes. The work goes on after a call has ended. */
+  /** Limits the wait to ten minutes. The group continues the work after the call has timed out. */
   private static final int MAX_POLLS = 12_000;
 
   private static final Command RECLAIM =
@@ -34,7 +35,10 @@ record SpaceReclaim(EtcdStore store, HostCluster cluster, Timer timer) {
     return await(store, StoreState::getRemoving, call);
   }
 
-  /** Completes when this group and the sharded ones have given back their disk space. */
+  /**
+   * Reclaims disk space in the etcd group and in all groups with hash-sharded keys, and completes
+   * when they have finished.
+   */
   CompletableFuture<?> defragment(EtcdCall call) {
     CompletableFuture<?> done =
         awaitRemoval(call)
@@ -53,7 +57,7 @@ record SpaceReclaim(EtcdStore store, HostCluster cluster, Timer timer) {
           if (answer instanceof KvAnswer.Failed failed) {
             throw EtcdErrors.ofCommand(failed);
           }
-          // Both kinds of group answer the query for their state alike.
+          // Sharded groups support the same state query as the etcd group.
           return await(
               new EtcdStore(store.service(), group, store.identity()),
               StoreState::getReclaiming,

@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's stream with any number of watches. Its requests are handled one at a time, so
- * answers keep their order. State is confined to the feed's event loop.
+ * Serves one client's etcd {@code Watch} stream, which multiplexes any number of watches. Requests
+ * are handled one at a time, so responses keep their order. State is confined to the event loop of
+ * the feed, the shared reader of the group's history.
  */
 final class WatchStream extends OpenCall<WatchResponse> implements StreamObserver<WatchRequest> {
   /** Messages up to this size need no memory reservation; flow control limits their number. */
@@ -66,10 +67,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Whether the process-wide budget for unread messages is exhausted. */
   private boolean budgetExhausted;
 
-  /** The revision that all watches must have reached for the next progress message; 0 = none. */
+  /**
+   * The revision that all watches must reach before the next progress response, or 0 if none was
+   * requested.
+   */
   private long progressRevision;
 
-  /** The highest revision that a message of this stream has named. */
+  /** The highest revision that this stream has reported to the client. */
   private long sentRevision;
 
   private int anonymousTicks;
@@ -384,8 +388,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   // ---- progress ----
 
   /**
-   * Answers once all watches have been sent everything up to a revision that the store reached
-   * after the request. Requests that come meanwhile share the next answer.
+   * Handles a progress request. The response is sent once all watches have received every event up
+   * to the store's current revision, which is read after the request arrives. Requests that arrive
+   * meanwhile share the next response.
    */
   private void askProgress() {
     if (progressAsked) {
@@ -401,7 +406,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private void checkProgress() {
-    // A client resumes after this revision, so it must not lie before an event or a watch's start.
+    // A client resumes after this revision, so it must not precede a sent event or a watch's start.
     long reached = Math.max(progressRevision, sentRevision);
     long revision =
         watches.values().stream().mapToLong(watch -> watch.next() - 1).reduce(reached, Math::max);

@@ -2,13 +2,13 @@ package dev.flotilla.balancer.exchange;
 
 import dev.flotilla.client.routing.CallOptions;
 
-/** The end of a call that has several steps, which share its timeout. */
+/** The deadline of a call whose steps share one timeout. */
 record CallDeadline(CallOptions options, long startNanos) {
   static CallDeadline startNow(CallOptions options) {
     return new CallDeadline(options, System.nanoTime());
   }
 
-  /** The options of the next step. */
+  /** Returns the options for the next step, with the remaining time as the timeout. */
   CallOptions left() {
     long leftNanos = options.timeoutNanos() - (System.nanoTime() - startNanos);
     return new CallOptions(Math.max(1, leftNanos), options.identity(), options.persistence());

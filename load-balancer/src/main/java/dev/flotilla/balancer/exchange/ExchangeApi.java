@@ -26,8 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Runs the calls of one request concurrently, and writes each answer when it is ready. A call holds
- * its permit until then, so a caller that reads slowly delays its own calls only.
+ * Serves {@code POST /v1/exchange}, in which the Java client sends a batch of protobuf calls (an
+ * exchange). The calls run concurrently, and each response is written as soon as it is ready. A
+ * call holds its admission permit until then, so a caller that reads slowly delays only its own
+ * calls.
  */
 public final class ExchangeApi {
   private final KvService service;

@@ -22,20 +22,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Executes single calls of an exchange. */
+/**
+ * Executes the individual calls of an exchange (a batch of protobuf calls that the Java client
+ * sends in one HTTP request). Calls on etcd-style ordered keyspaces are delegated to {@link
+ * ExchangeKeyspaces}.
+ */
 record ExchangeCalls(
     KvService service, MergingScan lists, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
 
   /**
-   * Revisions count per slot, so a restored one raises those of other users' keys too. This limit
-   * leaves them room below 2^53.
+   * The highest revision that a caller may restore without permission to write all keys. Revisions
+   * are counted per slot, so restoring one also raises the future revisions of other users' keys.
+   * This limit leaves headroom below 2^53.
    */
   private static final long MAX_RESTORED_REVISION = 1L << 52;
 
-  /** Bounds the waits that the router does not: those for memory and for a position. */
+  /**
+   * Caps a call's timeout. This bounds the waits that the router does not limit: for memory, and
+   * for a watch's start position.
+   */
   private static final long MAX_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** The user who calls; empty without one. */
+  /** Returns the caller's user name, or an empty string if the caller is not authenticated. */
   static String user(Permit permit) {
     Principal principal = permit.caller().principal();
     return principal == null ? "" : principal.user();
@@ -45,7 +53,7 @@ record ExchangeCalls(
     return CompletableFuture.completedFuture(AnswerFormat.refusal(code, message));
   }
 
-  /** Runs a read when there is memory for a page of its answer. */
+  /** Reserves memory for one page of results, and then runs the read. */
   static CompletableFuture<Answer.Builder> withPage(
       Permit permit,
       CallDeadline deadline,
@@ -59,7 +67,9 @@ record ExchangeCalls(
   }
 
   /**
-   * @param elapsedNanos since its request arrived
+   * Executes one call.
+   *
+   * @param elapsedNanos the time since the HTTP request arrived
    */
   CompletableFuture<Answer.Builder> execute(Call call, Permit permit, long elapsedNanos) {
     long leftNanos = TimeUnit.MILLISECONDS.toNanos(call.getTimeoutMillis()) - elapsedNanos;
@@ -92,7 +102,7 @@ record ExchangeCalls(
   }
 
   private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
-    // A caller who may not read the keys gets the refusal from its first scan.
+    // A caller who may not read the keys is rejected later, by the deletion's first scan.
     KvAnswer.Failed refused =
         permit.permissions().mayRead(keys) ? permit.beginDelete(keys, true) : null;
     return refused == null
@@ -140,10 +150,11 @@ record ExchangeCalls(
   }
 
   /**
-   * Scopes the client id by user, like {@code X-Client-Id}, so that nobody can use up another
-   * user's numbers or read their results.
+   * Adds the call's client id and sequence number to the options, for deduplication. As with {@code
+   * X-Client-Id}, the id is scoped by user, so that nobody can use up another user's sequence
+   * numbers or read their results.
    *
-   * @throws IllegalArgumentException when the call has no valid id
+   * @throws IllegalArgumentException if the call has no valid id
    */
   private static CallOptions numbered(CallOptions options, Call call, Permit permit) {
     CommandId id = call.getId();

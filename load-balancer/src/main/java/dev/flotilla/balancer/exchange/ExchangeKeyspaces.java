@@ -34,8 +34,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls for ordered keyspaces. Each command and query is built anew from the parts that a
- * client may choose. Methods throw {@link IllegalArgumentException} for a call that is not allowed.
+ * Executes the Java client's calls ({@code POST /v1/exchange}) on ordered keyspaces, which are
+ * etcd-style key sets that one group stores. Each command and query is rebuilt from only the fields
+ * that a client may set. Methods throw {@link IllegalArgumentException} for a call that is not
+ * allowed.
  */
 record ExchangeKeyspaces(KvService layouts, MvccService service) {
 
@@ -48,7 +50,8 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
             new OwnLeases(service, group, CallDeadline.startNow(left)::left)
                 .execute(command, permit)
                 .thenApply(AnswerFormat::ofKeyspace);
-    // As at etcd's port, renewals are not rate-limited: a busy user would lose their locks.
+    // As in the etcd API, renewals are not rate-limited, because a busy user would lose their
+    // locks.
     MvccRequest request = new MvccRequest.Execute(group, command);
     return recorded(
         command.hasRenewLeases() ? null : permit.decide(request),
@@ -78,7 +81,10 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     return command.build();
   }
 
-  /** The answer of such a transaction has at most one key. */
+  /**
+   * Returns whether each branch has at most one operation, on a single key. The response then has
+   * at most one key.
+   */
   private static boolean isSimple(TxnRequest txn) {
     return isSimple(txn.getSuccessList()) && isSimple(txn.getFailureList());
   }
@@ -114,7 +120,7 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
       throw new IllegalArgumentException("an exchange does not take this query");
     }
     if (call.getMinIndex() > 0) {
-      // The wait of a watch. Watches are not rate-limited.
+      // This is a watch waiting for new log entries. Watches are not rate-limited.
       return answer(awaitIndex(keyspace(call.getGroup()), call.getMinIndex(), options));
     }
     MvccRequest state =
@@ -145,8 +151,8 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
   }
 
   /**
-   * Runs a read that is large only if one value is. Such an answer is kept if there is memory for
-   * it now, and otherwise read again when there is.
+   * Runs a read whose response is large only if a single value is. If no memory is free for such a
+   * response, it is discarded, and the read is repeated once memory has been reserved.
    */
   private static CompletableFuture<Answer.Builder> small(
       Permit permit,
@@ -161,7 +167,11 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
         });
   }
 
-  /** A small query does the waiting, because all callers share the few places for large answers. */
+  /**
+   * Waits until a replica has applied {@code minIndex}, and then reads a page of events. The wait
+   * uses a separate small query, because all callers share a low concurrency limit for large
+   * responses.
+   */
   private CompletableFuture<Answer.Builder> events(
       int group, ReadEvents events, long minIndex, Permit permit, CallOptions options) {
     KeyInterval keys =
@@ -179,7 +189,7 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
                   if (state instanceof KvAnswer.Failed failed) {
                     return CompletableFuture.completedFuture(AnswerFormat.ofKeys(failed));
                   }
-                  // The right may have ended during the wait.
+                  // The permission may have been revoked during the wait.
                   return permit.permissions().mayRead(keys)
                       ? ExchangeCalls.withPage(
                           permit, deadline, left -> answer(service.execute(page, left)))
@@ -194,7 +204,10 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
         new MvccRequest.Read(group, HistoryReader.STATE, Consistency.STALE, index, false), options);
   }
 
-  /** Leaves out the size and the hash of the keyspace, which are about everybody's keys. */
+  /**
+   * Encodes a read's result. The keyspace's size and hash are omitted, because they cover all
+   * users' keys.
+   */
   private static CompletableFuture<Answer.Builder> answer(CompletableFuture<MvccAnswer> read) {
     return read.thenApply(result -> {
       Answer.Builder answer = AnswerFormat.ofKeyspace(result);

@@ -34,22 +34,28 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Watches on sharded keys, from the feeds that all watches of the balancer share. */
+/**
+ * Serves the Java client's watches on sharded keys ({@code POST /v1/exchange}), from the change
+ * feeds that all watches of the balancer share.
+ */
 record ExchangeWatches(KeyFeeds feeds) {
   private static final String NO_KEYS = "a watch needs a range that has keys and a first one";
 
-  /** A response whose parts a proxy passes on as they come. */
+  /** Returns a response that tells proxies to forward each chunk without buffering. */
   static WebResponse unbuffered() {
     return new WebResponse(200).header("X-Accel-Buffering", "no");
   }
 
-  /** A group would read an empty start, or an end before the start, as all keys. */
+  /**
+   * Returns the range to watch, or empty if it is invalid. A group would interpret an empty start,
+   * or an end before the start, as all keys.
+   */
   private static Optional<KeyInterval> keys(KeyRange range) {
     return Optional.of(CallFormat.keys(range))
         .filter(keys -> !keys.isEmpty() && !keys.start().isEmpty());
   }
 
-  /** Where a watch would begin now. */
+  /** Returns the current position in the change history, from which a new watch would start. */
   CompletableFuture<Answer.Builder> position(KeyRange range, Permit permit, CallOptions options) {
     KeyInterval keys = keys(range).orElseThrow(() -> new IllegalArgumentException(NO_KEYS));
     KvAnswer.Failed refused = permit.decideWatch(keys);
@@ -67,7 +73,7 @@ record ExchangeWatches(KeyFeeds feeds) {
         .whenComplete((_, _) -> watch.close());
   }
 
-  /** Starts a watch. Call it on the connection's loop. */
+  /** Starts a watch. This method must be called on the connection's event loop. */
   WebResponse open(WebRequest request, WatchKeys call) {
     KeyInterval keys = keys(call.getRange()).orElseThrow(() -> HttpProblem.badRequest(NO_KEYS));
     WatchPosition from =
@@ -109,7 +115,7 @@ record ExchangeWatches(KeyFeeds feeds) {
 
     @Override
     public void changed(List<Event> changes, WatchPosition position) {
-      // Never called, because it is never ready.
+      // Never called, because isReady() always returns false.
     }
 
     @Override
@@ -128,7 +134,13 @@ record ExchangeWatches(KeyFeeds feeds) {
     }
   }
 
-  /** After a loss the client closes the connection, and reads nothing that follows. */
+  /**
+   * Streams a watch's updates to the client. After it is notified of lost events, the client closes
+   * the connection and ignores any further updates.
+   *
+   * @param knowsTypes whether the client understands values that are not strings, such as Redis
+   *     hashes
+   */
   private record Updates(ChunkedBody body, KeyInterval keys, Permit permit, boolean knowsTypes)
       implements KeyWatch.Listener {
     void write(Answer.Builder answer) {
@@ -165,8 +177,10 @@ record ExchangeWatches(KeyFeeds feeds) {
     }
 
     /**
-     * Notes are the Redis port's own, and may hold what the caller has no right to. A live export
-     * only needs to know which writes of a hash are no client's, so those count as expired.
+     * Strips the change notes, which describe writes for Redis's keyspace notifications. Notes are
+     * internal to the Redis port, and may contain data that the caller may not read. A client that
+     * continuously exports changes only needs to know which writes of a hash were caused by field
+     * expiry, so those events are marked as expired.
      */
     private static List<Event> withoutNotes(List<Event> changes) {
       List<Event> shown = new ArrayList<>(changes.size());
@@ -201,7 +215,7 @@ record ExchangeWatches(KeyFeeds feeds) {
 
     @Override
     public void missed(WatchPosition position) {
-      // The client has learned of it through lost(), and keeps its position.
+      // The client has already been notified of the lost events, and keeps its position.
     }
 
     @Override

@@ -1,9 +1,12 @@
 /**
- * {@code POST /v1/exchange}, the route of the Java client. {@code exchange.proto} has its format.
+ * A batched RPC endpoint, {@code POST /v1/exchange}, which the Java client uses. An exchange is one
+ * HTTP request that carries several protobuf calls, in the format that {@code exchange.proto}
+ * defines.
  *
- * <p>It only translates: each call passes the gate like a request of the other APIs. It passes on
- * what the client needs and refuses everything else. A call never reaches the group {@code meta},
- * another user's session, or another user's lease.
+ * <p>This package only translates: each call passes admission control like a request of the other
+ * APIs. Only the operations that the client needs are forwarded, and all others are rejected. A
+ * call can never access the metadata group, another user's deduplication session, or another user's
+ * lease.
  */
 @NullMarked
 package dev.flotilla.balancer.exchange;

@@ -4,14 +4,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of an answer that grows page by page. Two such answers must never wait for each
- * other's memory while they hold their own. So a small one takes more only if it is free, and large
- * ones grow one at a time, in a budget of their own. The memory is held until the permit is closed.
+ * Reserves memory for a response that grows page by page. To avoid deadlock, two such responses
+ * must never wait for memory while both hold some. A small response therefore grows only if memory
+ * is free immediately. Large responses use a separate budget, and only the holder of a
+ * balancer-wide growth lock may grow. The memory is held until the request's {@link Permit} is
+ * closed.
  *
- * <p>Calls must not be concurrent.
+ * <p>Methods must not be called concurrently.
  */
 public final class AnswerMemory {
-  /** A larger answer would leave too little of its caller's share for the caller's writes. */
+  /**
+   * The size above which a response uses the budget for large responses. Otherwise it would leave
+   * too little of the caller's quota for the caller's writes.
+   */
   private static final int MAX_SMALL_BYTES = 4 << 20;
 
   private final Reservation small;
@@ -29,16 +34,16 @@ public final class AnswerMemory {
     this.maxBytes = maxBytes;
   }
 
-  /** A larger answer could never be reserved. */
+  /** Returns the size of the largest response for which memory can be reserved. */
   public long maxBytes() {
     return maxBytes;
   }
 
   /**
-   * Reserves for an answer of this size in all.
+   * Grows the reservation to the given total size.
    *
-   * @return whether it was reserved in time; null if the answer must be dropped and {@linkplain
-   *     #awaitTurn wait for its turn}
+   * @return a future of whether the memory was reserved in time, or null if the caller must discard
+   *     the partial response and {@linkplain #awaitTurn wait for the growth lock}
    */
   public @Nullable CompletableFuture<Boolean> growTo(long bytes, long timeoutNanos) {
     if (bytes <= Math.max(smallBytes, largeBytes)) {
@@ -73,13 +78,13 @@ public final class AnswerMemory {
         });
   }
 
-  /** Gives back what was reserved, and waits until this answer may grow. */
+  /** Releases the memory reserved so far, and waits for the growth lock. */
   public CompletableFuture<Boolean> awaitTurn(long timeoutNanos) {
     releaseSmall();
     return turn.add(1, timeoutNanos).thenApply(granted -> hasTurn = granted);
   }
 
-  /** The answer has stopped growing; the next one may begin. */
+  /** Releases the growth lock, if held, once the response has stopped growing. */
   public void finish() {
     if (hasTurn) {
       hasTurn = false;

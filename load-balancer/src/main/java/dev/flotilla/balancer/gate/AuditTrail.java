@@ -38,7 +38,10 @@ public final class AuditTrail implements AutoCloseable {
   private static final long CLOSE_MILLIS = 1_000;
   private static final long SUMMARY_CHECK_MILLIS = 5_000;
 
-  /** Per caller. A flood of denials would rotate older lines out of the log. */
+  /**
+   * The per-caller limit on logged denials. A flood of denials would rotate older lines out of the
+   * log.
+   */
   private static final int MAX_DENIALS_PER_SECOND = 20;
 
   /** Longer keys are truncated. */
@@ -62,7 +65,9 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * @param required whether an action is refused when it cannot be logged
+   * The settings of the audit log.
+   *
+   * @param required whether an action is rejected if it cannot be logged
    */
   public record Options(Operations operations, boolean required) {
     public static final Options DEFAULT = new Options(Operations.NONE, false);
@@ -71,7 +76,9 @@ public final class AuditTrail implements AutoCloseable {
   /** The destination of audit lines. */
   public interface Sink {
     /**
-     * @throws IOException when the line was not written; it is then retried
+     * Writes one line.
+     *
+     * @throws IOException if the line was not written, in which case it is retried
      */
     void write(String line) throws IOException;
   }
@@ -90,7 +97,9 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * @param onDeletion also receives each record of a mass deletion, and must not block
+   * Creates the log and starts its writer thread.
+   *
+   * @param onDeletion also receives the record of each mass deletion, and must not block
    */
   public AuditTrail(
       Options options, Sink sink, Consumer<MassDeletion> onDeletion, MeterRegistry registry) {
@@ -137,7 +146,7 @@ public final class AuditTrail implements AutoCloseable {
   /**
    * Logs an administrative action.
    *
-   * @param text such as {@code step-down g1}
+   * @param text the action, such as {@code step-down g1}
    * @param result what happened, in one sentence
    */
   public void admin(Caller caller, String text, String result) {
@@ -160,9 +169,10 @@ public final class AuditTrail implements AutoCloseable {
   }
 
   /**
-   * Logs a mass deletion. Call it before the first key is deleted.
+   * Logs a mass deletion, such as a flush or a delete by prefix. This method must be called before
+   * the first key is deleted.
    *
-   * @return false when the deletion must be refused
+   * @return false if the deletion must be rejected because it cannot be logged
    */
   public boolean massDeletion(Caller caller, MassDeletion.Builder deletion) {
     if (refuses()) {
@@ -182,7 +192,9 @@ public final class AuditTrail implements AutoCloseable {
         .put("caller", deletion.getCaller());
   }
 
-  /** Whether permitted operations are logged. */
+  /**
+   * Returns whether permitted writes or, if {@code writes} is false, permitted reads are logged.
+   */
   public boolean wants(boolean writes) {
     return switch (options.operations) {
       case NONE -> false;
@@ -194,7 +206,7 @@ public final class AuditTrail implements AutoCloseable {
   /**
    * Logs a permitted operation before it is executed.
    *
-   * @return false when it must be refused
+   * @return false if the operation must be rejected because it cannot be logged
    */
   public boolean operation(Caller caller, String text, List<ByteString> keys) {
     if (options.required && failing) {

@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles bulk reads of large values while the balancer is busy. Memory limits are not enough: a
- * fast reader can stay within its quota and still use all processor time. Thread-safe.
+ * Throttles bulk reads of large values while the balancer is busy. Memory limits are not enough,
+ * because a fast reader can stay within its quota and still use all CPU time. Thread-safe.
  */
 final class BulkPacer {
   static final long CALLER_BYTES_PER_SECOND = 8 << 20;
@@ -16,7 +16,7 @@ final class BulkPacer {
   private final long originNanos;
   private final LongAdder requests = new LongAdder();
 
-  // Guarded by this. Times count from the origin.
+  // Guarded by this. Times are relative to originNanos.
   private long countedSinceNanos;
   private boolean busy;
 

@@ -27,18 +27,21 @@ public final class Caller {
     return address;
   }
 
-  /** Null when the caller is not authenticated. */
+  /** Returns the principal, or null if the caller is not authenticated. */
   public @Nullable Principal principal() {
     return principal;
   }
 
-  /** This caller with another login, to look up rights. Its usage still counts as this caller's. */
-  @SuppressWarnings("ReferenceEquality") // the same login, not an equal one
+  /**
+   * Returns this caller with a different principal, for permission checks. Resource usage is still
+   * charged to this caller.
+   */
+  @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   public Caller as(@Nullable Principal login) {
     return login == principal ? this : new Caller(usage, address, login);
   }
 
-  /** For the audit log: the user and the address, or the address alone. */
+  /** Returns the caller's name for the audit log: {@code user@address}, or only the address. */
   public String name() {
     return principal == null ? address : principal.user() + "@" + address;
   }
@@ -55,12 +58,15 @@ public final class Caller {
       return null;
     }
     String limit = usage.name + " may execute " + perSecond + " operations a second";
-    return operations > perSecond // so no retry would ever pass
+    return operations > perSecond // a retry could never succeed
         ? Gate.refused(FailureCode.TOO_LARGE, limit + ", and the transaction has " + operations)
         : Gate.refused(FailureCode.OVERLOADED, limit);
   }
 
-  /** While authentication is disabled, only a non-admin certificate is denied anything. */
+  /**
+   * Returns the caller's permissions under the given rules. While authentication is disabled, only
+   * callers with a non-admin certificate are restricted.
+   */
   public Permissions permissions(AccessRules rules) {
     if (rules.isOpen()) {
       boolean nonAdminCertificate =

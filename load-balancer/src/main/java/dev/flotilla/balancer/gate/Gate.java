@@ -19,7 +19,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Admission control: checks permissions, sizes and quotas of all requests. Thread-safe. */
+/**
+ * The balancer's admission control, which checks the permissions, sizes and quotas of the requests
+ * of all protocols. An admitted request gets a {@link Permit}. Thread-safe.
+ */
 public final class Gate {
   /** Requests and values up to this size are limited by their number only. */
   public static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
@@ -27,7 +30,10 @@ public final class Gate {
   /** The minimum memory quota per caller. It fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 16 << 20;
 
-  /** A large answer is also copied to direct memory, which does not grow with the heap. */
+  /**
+   * Caps the budget for large responses. Such a response is also copied to direct memory, whose
+   * limit does not grow with the heap.
+   */
   private static final long MAX_LARGE_BYTES = 128 << 20;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
@@ -37,13 +43,22 @@ public final class Gate {
   final RequestBudget requests;
   final MemoryBudget memory;
 
-  /** Apart from {@link #memory}, so that a burst of large values refuses no watch. */
+  /**
+   * The budget for watches. It is separate from {@link #memory}, so that a burst of large values
+   * does not cause watches to be rejected.
+   */
   final MemoryBudget watchMemory;
 
-  /** Answers too large for a caller's share of {@link #memory}. One caller may take all of it. */
+  /**
+   * The budget for responses that are too large for a caller's share of {@link #memory}. A single
+   * caller may use all of it.
+   */
   final MemoryBudget largeMemory;
 
-  /** Has room for one permit: the one whose large answer may grow. */
+  /**
+   * A budget of one unit that serves as an asynchronous mutex. Only its holder may grow a large
+   * response, which prevents deadlock.
+   */
   final MemoryBudget largeTurn = new MemoryBudget(1, 1);
 
   final BulkPacer pacer = new BulkPacer(System::nanoTime);
@@ -52,7 +67,10 @@ public final class Gate {
   private final AccessControl access;
   private final AuditTrail audit;
 
-  /** The highest possible until the cluster's is known, because the groups enforce theirs too. */
+  /**
+   * The current limit on value sizes. Until the cluster's limit is known, this is the highest
+   * possible one, which is safe because the groups enforce the limit too.
+   */
   private volatile int maxValueBytes;
 
   private volatile boolean knowsValueLimit;
@@ -96,7 +114,7 @@ public final class Gate {
     return limits;
   }
 
-  /** The limit of a value that holds now. */
+  /** Returns the limit on value sizes that is currently in effect. */
   public int maxValueBytes() {
     return maxValueBytes;
   }
@@ -106,14 +124,14 @@ public final class Gate {
   }
 
   /**
-   * The limit for values that the groups do not check, such as the elements of a collection. It is
-   * the lowest possible until the cluster's is known.
+   * Returns the size limit for values that the groups do not check, such as the elements of a
+   * collection. Until the cluster's limit is known, this is the lowest possible one.
    */
   public int certainValueBytes() {
     return knowsValueLimit ? maxValueBytes : ValueLimits.EARLIER_BYTES;
   }
 
-  /** Takes the limit of a value that the cluster has recorded. */
+  /** Adopts the cluster-wide limit on value sizes, unless this balancer has a fixed limit. */
   public void learnValueLimit(int bytes) {
     if (limits.followsCluster()) {
       maxValueBytes = Math.min(bytes, limits.maxValueBytes());
@@ -130,7 +148,7 @@ public final class Gate {
     return access;
   }
 
-  /** Gets the record of each operation. */
+  /** Returns the recorder to which every finished operation is reported. */
   public OperationRecorder recorder() {
     return recorder;
   }
@@ -149,7 +167,7 @@ public final class Gate {
   /**
    * Registers a caller. All addresses of a user share one quota.
    *
-   * @param principal null = not authenticated
+   * @param principal the caller's identity, or null if it is not authenticated
    */
   public Caller connect(String address, @Nullable Principal principal) {
     String name = principal == null ? address : "user " + principal.user();
@@ -178,18 +196,21 @@ public final class Gate {
     return caller.permissions(access.rules()).includes(needed);
   }
 
-  /** Admits one operation; null when too many are in flight. */
+  /** Admits one operation, or returns null if too many are in flight. */
   public @Nullable Permit enter(Caller caller) {
     return enter(caller, RequestKind.OPERATION);
   }
 
-  /** Admits one request; null when too many of its kind are in flight. */
+  /** Admits one request, or returns null if too many of its kind are in flight. */
   public @Nullable Permit enter(Caller caller, RequestKind kind) {
     Permit permit = uncounted(caller);
     return permit.countAs(kind) ? permit : null;
   }
 
-  /** A permit that is not counted as a request in flight until {@link Permit#countAs}. */
+  /**
+   * Returns a permit that does not count as a request in flight until {@link Permit#countAs} is
+   * called.
+   */
   public Permit uncounted(Caller caller) {
     return new Permit(this, caller);
   }
@@ -208,7 +229,10 @@ public final class Gate {
     };
   }
 
-  /** The same for a transaction. */
+  /**
+   * Validates a transaction and the sizes of its keys and values. Returns the first invalid
+   * operation's error, or null if all are valid.
+   */
   KvAnswer.@Nullable OpFailed checkOperations(KvRequest.Txn txn) {
     KvAnswer.OpFailed invalid = txn.refusal();
     for (int i = 0; invalid == null && i < txn.ops().size(); i++) {

@@ -5,12 +5,13 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits of all operations.
+ * The limits that admission control applies to all operations.
  *
- * @param followsCluster whether values must also keep to the limit that the cluster has recorded
- * @param maxOperations operations in flight
- * @param maxMemoryBytes memory for large requests and responses
- * @param maxTimeout the longest timeout of an operation, and the default
+ * @param followsCluster whether the cluster-wide limit on value sizes applies in addition to {@code
+ *     maxValueBytes}
+ * @param maxOperations the maximum number of operations in flight
+ * @param maxMemoryBytes the memory budget for large requests and responses
+ * @param maxTimeout the maximum timeout of an operation, which is also the default
  */
 public record GateLimits(
     int maxKeyBytes,
@@ -20,7 +21,7 @@ public record GateLimits(
     long maxMemoryBytes,
     Duration maxTimeout) {
 
-  /** One caller may use 1 / CALLER_SHARE of the operation and memory limits. */
+  /** A single caller may use 1 / CALLER_SHARE of the operation and memory limits. */
   public static final int CALLER_SHARE = 4;
 
   private static final int DEFAULT_OPERATIONS = 8_192;
@@ -39,7 +40,7 @@ public record GateLimits(
     }
   }
 
-  /** With a fixed limit of values. */
+  /** Creates limits with a fixed maximum value size. */
   public GateLimits(
       int maxKeyBytes,
       int maxValueBytes,
@@ -50,9 +51,9 @@ public record GateLimits(
   }
 
   /**
-   * Limits that fit this process's heap.
+   * Returns limits that are sized for this process's heap.
    *
-   * @param maxValueBytes null = the cluster's limit
+   * @param maxValueBytes the maximum value size, or null to use the cluster-wide limit
    */
   public static GateLimits of(
       int maxKeyBytes, @Nullable Integer maxValueBytes, Duration maxTimeout) {
@@ -65,7 +66,7 @@ public record GateLimits(
         maxTimeout);
   }
 
-  /** The heap that these limits are meant for. */
+  /** Returns the heap size that these limits assume. */
   public long heapBytes() {
     return HEAP_SHARE * maxMemoryBytes;
   }

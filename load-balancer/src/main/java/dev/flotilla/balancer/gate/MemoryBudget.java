@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Limits memory, in total and per caller. Thread-safe. */
+/**
+ * An asynchronous counting semaphore over bytes, with which admission control limits memory in
+ * total and per caller. Thread-safe.
+ */
 final class MemoryBudget {
   private final long maxBytes;
   private final long maxCallerBytes;
@@ -22,14 +25,17 @@ final class MemoryBudget {
   private record Waiting(Usage caller, long bytes, CompletableFuture<Boolean> granted) {}
 
   /**
-   * @param minBytes the largest single reservation; a share is never smaller
+   * Creates a budget.
+   *
+   * @param minBytes the size of the largest single reservation, which is the lower bound of both
+   *     the total and a caller's quota
    */
   MemoryBudget(long maxBytes, long minBytes) {
     this.maxBytes = Math.max(maxBytes, minBytes);
     this.maxCallerBytes = Math.max(this.maxBytes / GateLimits.CALLER_SHARE, minBytes);
   }
 
-  /** Reserves without waiting; false when a limit would be exceeded. */
+  /** Reserves without waiting, and returns false if a limit would be exceeded. */
   synchronized boolean tryReserve(Usage caller, long bytes) {
     if (!fits(caller, bytes)) {
       return false;
@@ -57,7 +63,7 @@ final class MemoryBudget {
     return CompletableFuture.completedFuture(true);
   }
 
-  /** Counts memory that is in use already, whatever the limits. */
+  /** Accounts for memory that is already in use, even if that exceeds the limits. */
   synchronized void overdraw(Usage caller, long bytes) {
     take(caller, bytes);
   }

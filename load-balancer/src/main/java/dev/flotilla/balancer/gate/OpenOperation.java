@@ -24,8 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation of HTTP or of etcd's protocol, from its beginning to its record. One thread at a
- * time uses it.
+ * Tracks an HTTP or etcd operation while it runs, and reports it to the load statistics and the
+ * slow log when it ends. An instance is used by one thread at a time.
  */
 public final class OpenOperation implements OperationRecord {
   private final Permit permit;
@@ -45,7 +45,10 @@ public final class OpenOperation implements OperationRecord {
   private long endNanos;
 
   /**
-   * @param shared the timer of the operations that are sent with it; null = it is alone
+   * Starts timing an operation.
+   *
+   * @param shared the latency timer of the batch that the operation belongs to, or null if it is
+   *     sent alone
    */
   OpenOperation(
       Permit permit,
@@ -91,14 +94,14 @@ public final class OpenOperation implements OperationRecord {
         .using(request.group(), namesOf(access.uses()), bytes);
   }
 
-  /** The keys of both branches, and those that it compares. */
+  /** Returns the keys that a transaction compares or accesses in either branch. */
   public static List<KeyUse> usesOf(TxnRequest txn) {
     List<KeyUse> uses = new ArrayList<>();
     RequiredAccess.add(txn, uses);
     return uses;
   }
 
-  /** Each key, or beginning of a range, once. */
+  /** Returns the distinct keys, with each range represented by its start. */
   public static List<ByteString> namesOf(List<KeyUse> uses) {
     return uses.stream().map(use -> use.keys().start()).distinct().toList();
   }
@@ -107,7 +110,12 @@ public final class OpenOperation implements OperationRecord {
     return CommandOperation.of(op).key(op);
   }
 
-  /** Notes its keys, and the size of its request. */
+  /**
+   * Sets the operation's keys and request size.
+   *
+   * @param inKeyspace the id of the etcd group that stores the keys, or one of the constants for
+   *     sharded keys
+   */
   public OpenOperation using(int inKeyspace, List<ByteString> names, long bytes) {
     keyspace = inKeyspace;
     keys = names;
@@ -115,12 +123,12 @@ public final class OpenOperation implements OperationRecord {
     return this;
   }
 
-  /** Options with which the router says what the operation waits for. */
+  /** Returns options that make the router report its waits to this operation's latency timer. */
   public CallOptions timed(CallOptions options) {
     return new CallOptions(options.timeoutNanos(), options.identity(), timer);
   }
 
-  /** Records it before the caller gets the answer. */
+  /** Returns a future that records the operation and then completes with the response. */
   CompletableFuture<KvAnswer> endWith(CompletableFuture<KvAnswer> answer) {
     return answer.thenApply(known -> {
       end(known);
@@ -128,7 +136,7 @@ public final class OpenOperation implements OperationRecord {
     });
   }
 
-  /** Records it with the cluster's answer. */
+  /** Records the operation with the outcome of the cluster's response. */
   public void end(KvAnswer answer) {
     KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
     if (cause instanceof KvAnswer.Failed failed) {
@@ -138,16 +146,16 @@ public final class OpenOperation implements OperationRecord {
     }
   }
 
-  /** Records that it has passed the gate, and failed. */
+  /** Records that the operation was admitted but failed. */
   public void fail(FailureCode code) {
     boolean ofCluster = code.retryable() || code == FailureCode.INTERNAL;
     end(ofCluster ? OperationOutcome.FAILED : OperationOutcome.REJECTED, code.name(), 0);
   }
 
   /**
-   * Records it.
+   * Records the operation with the given outcome.
    *
-   * @param code of its error; empty = none
+   * @param code the error code, or an empty string if there is none
    */
   public void end(OperationOutcome how, String code, long answerBytes) {
     outcome = how;
@@ -157,7 +165,7 @@ public final class OpenOperation implements OperationRecord {
     permit.recorder().record(this);
   }
 
-  /** Records that the gate has refused it, and returns the refusal. */
+  /** Records that admission control rejected the operation, and returns the rejection. */
   public CompletableFuture<KvAnswer> refuse(KvAnswer refusal) {
     KvAnswer cause = refusal instanceof KvAnswer.OpFailed failed ? failed.cause() : refusal;
     end(
@@ -167,7 +175,10 @@ public final class OpenOperation implements OperationRecord {
     return CompletableFuture.completedFuture(refusal);
   }
 
-  /** A large value that a batch fetches afterwards counts here already. */
+  /**
+   * Returns the payload size of a response. The size includes a large value that the response omits
+   * and that a batch fetches afterwards.
+   */
   private long bytesOf(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Found found -> wantsValue ? found.valueBytes() : 0;

@@ -26,8 +26,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A permit from the {@link Gate} for one operation at a time. It also tracks the memory reserved
- * for the request and response. Close it after writing the response.
+ * A permit from {@link Gate} to run one operation at a time. The permit authorises and executes a
+ * caller's operations, and tracks the memory reserved for the request and response. Close it after
+ * writing the response.
+ *
+ * <p>A keyspace request ({@link MvccRequest}) addresses the ordered keys of an etcd group. All
+ * other requests address the hash-sharded keys.
  */
 public final class Permit implements AutoCloseable {
   /** Data is in memory twice: as received and as forwarded. */
@@ -42,7 +46,10 @@ public final class Permit implements AutoCloseable {
   private final Reservation largeAnswers;
   private final Reservation largeTurn;
 
-  /** Null = not counted, for example because the permit of its batch is. */
+  /**
+   * The kind of in-flight request that this permit counts as, or null if it is not counted, for
+   * example because its batch's permit is.
+   */
   private @Nullable RequestKind counted;
 
   private long receivedBytes;
@@ -62,9 +69,9 @@ public final class Permit implements AutoCloseable {
   // ---- requests in flight ----
 
   /**
-   * Counts this permit as a request of this kind, instead of what it counted as before.
+   * Counts this permit as an in-flight request of the given kind, replacing any previous kind.
    *
-   * @return false when too many are in flight; nothing has changed then
+   * @return false, without changing anything, if too many such requests are in flight
    */
   public boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION) {
@@ -78,7 +85,7 @@ public final class Permit implements AutoCloseable {
     return true;
   }
 
-  /** Gives up its place among the requests in flight, and keeps its memory. */
+  /** Stops counting this permit as a request in flight. Reserved memory is kept. */
   public void stopCounting() {
     if (counted != null) {
       gate.requests.release(caller.usage, counted);
@@ -86,14 +93,20 @@ public final class Permit implements AutoCloseable {
     }
   }
 
-  /** A child permit that is counted as part of this batch, for one operation at a time. */
+  /**
+   * Returns a child permit that is covered by this batch's own count, for running one operation at
+   * a time.
+   */
   public Permit sequentialChild() {
     Permit child = gate.uncounted(caller);
     child.context = context;
     return child;
   }
 
-  /** A permit for another concurrent operation of this batch; null when too many are in flight. */
+  /**
+   * Returns a permit for another concurrent operation of this batch, or null if too many are in
+   * flight.
+   */
   public @Nullable Permit tryConcurrentChild() {
     Permit child = sequentialChild();
     return child.countAs(RequestKind.BATCHED) ? child : null;
@@ -113,33 +126,36 @@ public final class Permit implements AutoCloseable {
     return missing <= 0 || bodies.tryAdd(missing);
   }
 
-  /** The memory of requests and answers, for a connection that has many of them at a time. */
+  /**
+   * Returns the memory reservation for requests and responses, for a connection that has many of
+   * them in flight.
+   */
   public Reservation bodies() {
     return bodies;
   }
 
-  /** The memory of this call's watches. */
+  /** Returns the memory reservation for this call's watches. */
   public Reservation watches() {
     return watches;
   }
 
   /**
-   * Waits for memory for an answer until the timeout.
+   * Reserves memory for a response, waiting up to the timeout.
    *
-   * @return whether the memory was reserved; false once the permit is closed
+   * @return a future of whether the memory was reserved, which is false once the permit is closed
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
     return bodies.add((long) COPIES * bytes, timeoutNanos);
   }
 
-  /** The same without waiting. */
+  /** Reserves memory for a response without waiting, and returns whether that succeeded. */
   public boolean tryReserve(int bytes) {
     return bodies.tryAdd((long) COPIES * bytes);
   }
 
   /**
-   * Counts an answer that cannot be dropped in place of what was reserved for it, even beyond the
-   * limits. Later reservations then wait until it has been sent.
+   * Adjusts a reservation to the actual size of a response that cannot be discarded, even if that
+   * exceeds the limits. Later reservations then wait until the response has been sent.
    */
   public void settle(int reservedBytes, int bytes) {
     if (bytes > reservedBytes) {
@@ -149,24 +165,29 @@ public final class Permit implements AutoCloseable {
     }
   }
 
-  /** Memory for one more answer, whose size is not known in advance. */
+  /** Returns a new memory tracker for a response whose size is not known in advance. */
   public AnswerMemory answerMemory() {
     return new AnswerMemory(bodies, largeAnswers, largeTurn, gate.largeMemory.maxCallerBytes());
   }
 
-  // ---- records ----
+  // ---- operation statistics ----
 
-  /** For an operation that this permit does not execute itself. The caller must end it. */
+  /**
+   * Starts tracking an operation that this permit does not execute itself. The caller must end it.
+   */
   public OpenOperation begin(CallerProtocol protocol, String command, boolean writes) {
     return new OpenOperation(this, protocol, command, writes, null);
   }
 
-  /** The same for a request to a keyspace over HTTP. */
+  /** Starts tracking a keyspace request that arrived over HTTP. The caller must end it. */
   public OpenOperation begin(MvccRequest request) {
     return OpenOperation.of(this, request);
   }
 
-  /** Sets the {@link OperationRecord#context} of its operations, and of its later children's. */
+  /**
+   * Sets the {@link OperationRecord#context}, such as a trace context, for this permit and for
+   * child permits created later.
+   */
   public void attach(@Nullable Object value) {
     context = value;
   }
@@ -192,8 +213,8 @@ public final class Permit implements AutoCloseable {
   // ---- operations ----
 
   /**
-   * Executes an operation. A large value is left out of the answer, unless it is a transaction's.
-   * The future never completes exceptionally.
+   * Executes an operation. Except in a transaction, a large value is omitted from the response. The
+   * future never completes exceptionally.
    */
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     if (request instanceof KvRequest.Txn txn) {
@@ -212,7 +233,10 @@ public final class Permit implements AutoCloseable {
         : gate.service.execute(request, options);
   }
 
-  /** Another try of a write that {@link #execute} has recorded. */
+  /**
+   * Executes another attempt of a write that {@link #execute} has already recorded in the
+   * statistics.
+   */
   public CompletableFuture<KvAnswer> executeAgain(KvRequest.Write request, CallOptions options) {
     KvAnswer.Failed refused = decide(request);
     return refused == null
@@ -239,10 +263,11 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Executes operations together, each as {@link #execute} does. The caller holds a child permit
-   * for each.
+   * Executes operations together, each as {@link #execute} does. The caller must hold a child
+   * permit for each.
    *
-   * @param options with an identity, the operations take its number and the following ones
+   * @param options if these have a client identity, the operations use consecutive sequence numbers
+   *     that start at the identity's
    */
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
@@ -279,7 +304,7 @@ public final class Permit implements AutoCloseable {
     return readUnless(decide(get), get, options);
   }
 
-  /** Like {@link #read}, but a key that is too long to be written is looked up all the same. */
+  /** Reads like {@link #read}, but does not reject a key that exceeds the size limit. */
   public CompletableFuture<KvAnswer> lookUp(KvRequest.Read get, CallOptions options) {
     return readUnless(get.key().isEmpty() ? decide(get) : decideRights(get), get, options);
   }
@@ -290,8 +315,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Reads the revision and expiry of a key of any type, for a request that has passed the gate. The
-   * read is a part of that request, so it is neither audited nor counted against a rate.
+   * Reads the revision and expiry of a key of any type, on behalf of a request that has already
+   * been admitted. The read is therefore neither audited nor rate-limited.
    */
   public CompletableFuture<KvAnswer> readExpiry(KvRequest.OnKey request, CallOptions options) {
     return gate.access().rules().isOpen() || permissions().mayRead(KeyInterval.ofKey(request.key()))
@@ -312,8 +337,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Throttles a batch's next large value. The first MiB of a batch never waits. Call it on the
-   * permit of the batch, from its own thread.
+   * Sleeps if necessary before a batch reads its next large value. The first MiB of a batch is
+   * never throttled. This method must be called on the batch's permit, from the batch's thread.
    */
   public void throttleBulk(int bytes) throws InterruptedException {
     bulkBytes += bytes;
@@ -354,7 +379,10 @@ public final class Permit implements AutoCloseable {
     return refused;
   }
 
-  /** Logs the deletes of both branches, because the record must precede the comparison. */
+  /**
+   * Audits the range deletes of both branches, because the audit record must precede the
+   * transaction, when the branch is not yet known.
+   */
   private KvAnswer.@Nullable Failed auditRangeDeletes(MvccRequest.Execute write) {
     String keyspace =
         gate.service.layout().group(write.group()).map(GroupView::name).orElse("unknown");
@@ -366,7 +394,7 @@ public final class Permit implements AutoCloseable {
     return null;
   }
 
-  /** Whether it has refused the last keyspace request. */
+  /** Returns whether this permit rejected the most recent keyspace request. */
   public boolean hasRefused() {
     return hasRefused;
   }
@@ -382,7 +410,7 @@ public final class Permit implements AutoCloseable {
   /**
    * Authorises a delete of all keys in a range. Returns the refusal, or null if allowed.
    *
-   * @param revealsKeys whether the answer tells something of the keys that remain
+   * @param revealsKeys whether the response reveals remaining keys, which requires read permission
    */
   public KvAnswer.@Nullable Failed decideDelete(KeyInterval keys, boolean revealsKeys) {
     return authorise(RequiredAccess.delete(keys, revealsKeys), audit().wants(true), true);
@@ -396,7 +424,9 @@ public final class Permit implements AutoCloseable {
         : Gate.unaudited();
   }
 
-  /** Authorises adding up the keys of these ranges. Returns the refusal, or null if allowed. */
+  /**
+   * Authorises a size report on the keys in these ranges. Returns the refusal, or null if allowed.
+   */
   public KvAnswer.@Nullable Failed decideSizes(List<KeyInterval> ranges) {
     return authorise(RequiredAccess.sizes(ranges), audit().wants(false), true);
   }
@@ -410,8 +440,9 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Counts a command against the caller's rate, and logs it. Its rights are checked as it runs,
-   * because a script does not name its keys. Returns the refusal, or null if allowed.
+   * Charges a Redis command to the caller's rate limit, and audits it. Key permissions are checked
+   * later, while the command runs, because a script need not declare its keys. Returns the refusal,
+   * or null if allowed.
    */
   public KvAnswer.@Nullable Failed countCommand(
       String name, boolean writes, Supplier<List<ByteString>> keys) {

@@ -12,12 +12,15 @@ final class RateLimit {
   private static final long SECOND_NANOS = 1_000_000_000L;
 
   /**
+   * The limiter's state.
+   *
    * @param busyUntil the algorithm's theoretical arrival time
-   * @param borrowsFrom when several operations that have been refused together may exceed the burst
+   * @param borrowsFrom the time from which a multi-operation request may exceed the burst, or empty
+   *     if no such request has been rejected
    */
   private record State(long busyUntil, OptionalLong borrowsFrom) {}
 
-  /** Null = no operation yet. */
+  /** The current state, or null before the first operation. */
   private final AtomicReference<@Nullable State> state = new AtomicReference<>();
 
   boolean tryTake(int perSecond, long nowNanos) {
@@ -25,8 +28,10 @@ final class RateLimit {
   }
 
   /**
-   * Takes all of them or none. Single operations use up each allowance as it arises, so several
-   * would never fit beside them. After a second of refusals they borrow, and later ones pay for it.
+   * Acquires permits for all the operations or for none. Single operations consume each permit as
+   * soon as it becomes available, which would starve multi-operation requests. After one second of
+   * rejections, such a request may therefore exceed the burst, and later requests are rejected
+   * until the rate has evened out.
    */
   boolean tryTake(int operations, int perSecond, long nowNanos) {
     if (operations > perSecond) {
@@ -46,7 +51,8 @@ final class RateLimit {
       } else if (operations <= 1) {
         return false;
       } else if (before.borrowsFrom.isEmpty()) {
-        // The second begins when an earlier loan is paid, so that single operations get turns too.
+        // Waits until any earlier excess has drained, so that single operations are not starved
+        // either.
         long waitNanos = Math.max(SECOND_NANOS, before.busyUntil - nowNanos);
         after = new State(before.busyUntil, OptionalLong.of(nowNanos + waitNanos));
       } else if (before.borrowsFrom.getAsLong() - nowNanos > 0) {

@@ -5,8 +5,9 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.Stream;
 
 /**
- * Limits the requests in flight, in total and per caller. A request takes one place in one of three
- * pools, so that operations, queries and waiting calls cannot crowd each other out. Thread-safe.
+ * Limits the number of requests in flight, in total and per caller. Each request is counted in one
+ * of three pools (bulkheads), so that data operations, status queries and long-lived calls cannot
+ * starve each other. Thread-safe.
  */
 final class RequestBudget {
   static final int POOLS = 3;
@@ -17,10 +18,13 @@ final class RequestBudget {
   private static final int MAX_CALLER_QUERIES = 64;
   private static final int PROBE_RESERVE = 16;
 
-  /** Each waiting call uses a few kilobytes. */
+  /** The maximum number of long-lived calls, such as watches. Each uses a few kilobytes. */
   private static final int MAX_WAITING = 40_000;
 
-  /** How full a pool may become through requests of one kind. */
+  /**
+   * The pool of a request kind, and the total and per-caller occupancy up to which that kind is
+   * admitted.
+   */
   private record Limit(int pool, int max, int callerMax) {
     static Limit shared(int pool, int max) {
       return new Limit(pool, max, Math.max(1, max / GateLimits.CALLER_SHARE));
@@ -34,7 +38,10 @@ final class RequestBudget {
     limits = Stream.of(RequestKind.values()).map(kind -> limit(kind, maxOperations)).toList();
   }
 
-  /** Queries have no total, so that no caller can keep another one's probes out. */
+  /**
+   * Returns the limit for a request kind. Status queries have no total limit, so that one caller
+   * cannot block another caller's health probes.
+   */
   private static Limit limit(RequestKind kind, int maxOperations) {
     return switch (kind) {
       case OPERATION -> Limit.shared(OPERATIONS, maxOperations);
@@ -45,7 +52,7 @@ final class RequestBudget {
     };
   }
 
-  /** Takes a place; false when a limit would be exceeded. */
+  /** Counts a request as in flight, or returns false if a limit would be exceeded. */
   boolean tryReserve(Usage caller, RequestKind kind) {
     Limit limit = limits.get(kind.ordinal());
     if (caller.requests.incrementAndGet(limit.pool) > limit.callerMax) {

@@ -1,15 +1,30 @@
 package dev.flotilla.balancer.gate;
 
-/** What a request in flight counts as. Each counts as one kind, see {@link RequestBudget}. */
+/**
+ * The categories by which {@link RequestBudget} limits the requests in flight. Each request has
+ * exactly one.
+ */
 public enum RequestKind {
-  /** Reads or changes data. */
+  /** A request that reads or changes data. */
   OPERATION,
-  /** A further concurrent operation of a batch. Batches may use only half of the operations. */
+  /**
+   * An additional concurrent operation of a batch. Batches may use only half of the limit on
+   * operations.
+   */
   BATCHED,
-  /** Asks about the cluster. Served however many operations are in flight. */
+  /**
+   * A query about the cluster's state, which is served regardless of how many operations are in
+   * flight.
+   */
   QUERY,
-  /** A query that needs no authentication, such as a health probe. Other queries leave it room. */
+  /**
+   * A query that needs no authentication, such as a health probe. Some query capacity is reserved
+   * for this kind.
+   */
   PROBE,
-  /** Mostly waits, like a watch. Not an operation, because clients never retry a refused watch. */
+  /**
+   * A long-lived call that mostly waits, such as a watch. These calls are limited separately from
+   * operations, because clients never retry a rejected watch.
+   */
   WAITING
 }

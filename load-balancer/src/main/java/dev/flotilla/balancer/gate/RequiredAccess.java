@@ -23,11 +23,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a request needs permission for, and what the audit log says about it. A write also needs
+ * The permissions that a request needs, and its description for the audit log. A write also needs
  * read permission if its result reveals the key's state, through a condition, an old value or a
- * sum.
+ * counter's sum.
  *
- * @param name as in {@code put}, {@code txn} or {@code grant_lease}
+ * @param name the operation's name, such as {@code put}, {@code txn} or {@code grant_lease}
+ * @param level the required privilege
+ * @param uses the keys and ranges that the request reads or writes
  */
 record RequiredAccess(String name, Level level, List<KeyUse> uses) {
   boolean isPermitted(Permissions granted) {
@@ -67,7 +69,10 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
     return false;
   }
 
-  /** Why it is not permitted. It names only keys that the caller has sent. */
+  /**
+   * Returns the message that explains why access is denied. The message mentions only keys that the
+   * caller has sent.
+   */
   String denial(Permissions granted, Caller caller) {
     Principal principal = caller.principal();
     String who = principal == null ? "the caller" : principal.user();
@@ -118,7 +123,7 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
     return new RequiredAccess(request.op().text(), level, request.uses());
   }
 
-  /** For one operation of a transaction over sharded keys. */
+  /** Returns the access that one operation of a transaction over sharded keys requires. */
   static RequiredAccess ofTransaction(dev.flotilla.proto.kv.v1.Command op) {
     CommandOperation operation = CommandOperation.of(op);
     return new RequiredAccess("txn " + operation.text(), Level.USER, operation.uses(op));
@@ -129,7 +134,10 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
   }
 
   /**
-   * @throws IllegalArgumentException for a request that no protocol lets a client make
+   * Returns the access that a request to an etcd group requires.
+   *
+   * @throws IllegalArgumentException if the request is internal, so that no protocol lets a client
+   *     make it
    */
   static RequiredAccess of(MvccRequest request) {
     List<KeyUse> uses = new ArrayList<>();
@@ -154,7 +162,7 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
 
   private static Level level(Command command) {
     return switch (command.getOpCase()) {
-      // A lease's keys must be read from the group, so LeaseRights checks them.
+      // A lease's keys must first be read from the group, so they are checked separately.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Level.USER;
       case COMPACT -> Level.OPERATE;
       case RAISE_REVISION -> Level.ADMIN;
@@ -183,7 +191,7 @@ record RequiredAccess(String name, Level level, List<KeyUse> uses) {
           case REQUEST_PUT -> uses.add(use(operation.getRequestPut()));
           case REQUEST_DELETE_RANGE -> uses.add(use(operation.getRequestDeleteRange()));
           case REQUEST_TXN -> add(operation.getRequestTxn(), uses);
-          case REQUEST_NOT_SET -> {} // the group refuses it
+          case REQUEST_NOT_SET -> {} // the group rejects an empty operation
         }
       }
     }

@@ -4,8 +4,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The bytes that one permit holds of a {@link MemoryBudget}. Thread-safe: a caller may disconnect
- * while its operation still waits for memory.
+ * The bytes that one admitted request has reserved in a {@link MemoryBudget}. This class is
+ * thread-safe, because a caller may disconnect while its operation still waits for memory.
  */
 public final class Reservation {
   private final MemoryBudget budget;
@@ -20,18 +20,23 @@ public final class Reservation {
     this.caller = caller;
   }
 
-  /** Reserves more without waiting; false when there is no room, or the permit is closed. */
+  /**
+   * Reserves more bytes without waiting. Returns false if the budget is exhausted or this
+   * reservation is closed.
+   */
   public boolean tryAdd(long bytes) {
     return budget.tryReserve(caller, bytes) && keep(bytes);
   }
 
-  /** Takes more, whatever the limits. */
+  /** Reserves more bytes, even if that exceeds the limits. */
   void overdraw(long bytes) {
     budget.overdraw(caller, bytes);
     var _ = keep(bytes);
   }
 
-  /** Waits for more until the timeout. Completes with whether it was reserved. */
+  /**
+   * Reserves more bytes, waiting up to the timeout. The future reports whether they were reserved.
+   */
   CompletableFuture<Boolean> add(long bytes, long timeoutNanos) {
     return budget
         .reserve(caller, bytes)
@@ -39,7 +44,10 @@ public final class Reservation {
         .thenApply(reserved -> reserved && keep(bytes));
   }
 
-  /** Takes over bytes that the budget has granted. After the close, gives them back instead. */
+  /**
+   * Adds bytes that the budget has granted. If this reservation is closed, releases them instead
+   * and returns false.
+   */
   boolean keep(long bytes) {
     synchronized (this) {
       if (!closed) {
@@ -51,7 +59,7 @@ public final class Reservation {
     return false;
   }
 
-  /** Releases at most what is still held. */
+  /** Releases the given number of bytes, or all held bytes if those are fewer. */
   public void release(long bytes) {
     long released;
     synchronized (this) {

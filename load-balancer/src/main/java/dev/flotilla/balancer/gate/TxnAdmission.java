@@ -10,12 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits a transaction as a whole. Each operation is checked, counted and logged as it would be
- * alone, but none is counted or logged as executed until all have passed the checks.
+ * Applies admission control to a transaction as a whole. Each operation is checked, rate-limited
+ * and audited as it would be alone, but none is charged or audited as executed until all have
+ * passed the checks.
  */
 record TxnAdmission(Gate gate, Caller caller, KvRequest.Txn txn) {
 
-  /** Returns the refusal, or null if it may be sent. */
+  /** Returns the rejection, or null if the transaction may be sent. */
   @Nullable KvAnswer decide() {
     KvAnswer.OpFailed invalid = gate.checkOperations(txn);
     if (invalid != null) {
@@ -38,7 +39,10 @@ record TxnAdmission(Gate gate, Caller caller, KvRequest.Txn txn) {
     return tooFast != null ? tooFast : audit(needed);
   }
 
-  /** A line for each operation, because one line names only some of its keys. */
+  /**
+   * Writes a separate audit line for each operation, because a single line lists only a limited
+   * number of keys.
+   */
   private KvAnswer.@Nullable Failed audit(List<RequiredAccess> needed) {
     AuditTrail audit = gate.audit();
     for (int i = 0; i < needed.size(); i++) {

@@ -7,12 +7,14 @@ final class Usage {
   final String name;
   final AtomicIntegerArray requests = new AtomicIntegerArray(RequestBudget.POOLS);
   final RateLimit rate = new RateLimit();
+
+  /** Limits how many of the caller's denied requests are written to the audit log. */
   final RateLimit denials = new RateLimit();
 
   /** When the caller's next bulk read may begin. Guarded by the {@link BulkPacer}. */
   long bulkUntilNanos;
 
-  /** Open connections. Guarded by the {@link Gate}'s map. */
+  /** The number of open connections. Guarded by the lock on the usage map in {@link Gate}. */
   int connections;
 
   Usage(String name) {

@@ -19,8 +19,11 @@ public final class CertificateCheck {
   private CertificateCheck() {}
 
   /**
+   * Checks that the connection may request the path.
+   *
    * @param open whether token authentication is disabled, which makes a certificate mandatory
-   * @throws HttpProblem 400 or 401
+   * @throws HttpProblem with status 400 for plain text on a TLS port, or 401 without a suitable
+   *     certificate
    */
   static void check(Channel connection, String path, boolean open) {
     if (PROBES.contains(path)) {
@@ -39,15 +42,18 @@ public final class CertificateCheck {
   }
 
   /**
-   * Whether requests of this connection are served.
+   * Returns whether the connection has an admin, client or user certificate, or needs none.
    *
-   * @param session null = a port without TLS
+   * @param session the TLS session, or null on a port without TLS
    */
   public static boolean isCaller(@Nullable SSLSession session) {
     return session == null || has(session, CALLERS);
   }
 
-  /** The principal of the client certificate; null without one, or for a node or balancer. */
+  /**
+   * Returns the principal of the client certificate, or null if there is no certificate or it
+   * belongs to a node, a balancer or a backup process.
+   */
   public static @Nullable Principal principal(@Nullable SSLSession session) {
     for (CertificateIdentity identity : CertificateIdentity.of(session)) {
       Set<String> roles =

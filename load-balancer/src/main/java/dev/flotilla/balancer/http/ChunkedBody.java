@@ -33,12 +33,15 @@ public final class ChunkedBody {
   private Runnable onProgress = () -> {};
   private Consumer<Boolean> onEnd = _ -> {};
 
-  /** Sets what to call when {@link #isReady} is true again. Call it before the first write. */
+  /**
+   * Sets the callback to run when {@link #isReady} becomes true again. The callback must be set
+   * before the first write.
+   */
   public void onReady(Runnable action) {
     onReady = action;
   }
 
-  /** Whether the caller reads as fast as the body is written. */
+  /** Returns whether the client is keeping up, so that more data may be written. */
   public boolean isReady() {
     return unsentBytes.get() < READY_BYTES;
   }
@@ -47,7 +50,7 @@ public final class ChunkedBody {
     return unsentBytes.get() == 0;
   }
 
-  /** Whether a part could not be sent. */
+  /** Returns whether sending a chunk has failed. */
   boolean hasFailed() {
     return failed;
   }
@@ -76,10 +79,11 @@ public final class ChunkedBody {
   }
 
   /**
-   * Sends what was written so far and all that follows. Call it on the event loop.
+   * Attaches the body to a channel, and sends the buffered chunks and all later ones. This method
+   * must be called on the event loop.
    *
-   * @param onProgress called when a part has been sent
-   * @param onEnd called after the last part, with whether it was sent
+   * @param onProgress called whenever a chunk has been sent
+   * @param onEnd called after the last chunk, with whether it was sent successfully
    */
   synchronized void open(Channel to, Runnable onProgress, Consumer<Boolean> onEnd) {
     this.onProgress = onProgress;

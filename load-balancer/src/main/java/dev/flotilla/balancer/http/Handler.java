@@ -3,8 +3,8 @@ package dev.flotilla.balancer.http;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Answers requests. Both kinds may throw {@link HttpProblem}, or complete with it, to return an
- * error.
+ * Handles the HTTP requests of a route. To return an error, a handler throws {@link HttpProblem} or
+ * fails its future with one.
  */
 public sealed interface Handler {
 

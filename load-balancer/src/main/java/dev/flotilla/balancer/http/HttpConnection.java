@@ -42,9 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One HTTP/1.1 connection. It receives a request, answers it, and only then reads the next one. A
- * request goes to one of the port's routes or to its {@link WebApplication}. Everything runs on the
- * connection's event loop, except handlers that block.
+ * Serves one HTTP/1.1 connection, one request at a time. A request is dispatched to one of the
+ * port's routes or to its {@link WebApplication}. Everything except blocking handlers runs on the
+ * connection's event loop.
  *
  * <p>Slow senders and readers are disconnected: after a grace period a request must arrive, and a
  * response must be read, at {@link #MIN_BYTES_PER_SECOND} on average.
@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
 
-  /** Longer than the 60 s after which common proxies close idle connections themselves. */
+  /** The idle timeout, which exceeds the 60 s after which common proxies close connections. */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(75);
 
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -71,7 +71,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Waits for a request. */
     IDLE,
     RECEIVING,
-    /** Waits for the handler or the application, which have timeouts of their own. */
+    /** Waits for the handler or the application, which enforce their own timeouts. */
     HANDLING,
     WRITING,
     /** Reads the rest of a refused request. */
@@ -87,10 +87,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private Route route;
   private @Nullable WebRequest request;
 
-  /** Completed when the application's request has been received; null = none waits for that. */
+  /** The future on which the application awaits the fully received request, or null. */
   private @Nullable CompletableFuture<WebRequest> awaited;
 
-  /** Null when no response is streamed. */
+  /** The body of the response that is being streamed, or null. */
   private @Nullable ChunkedBody streamed;
 
   /** Runs if the caller disconnects before the response ends; may be null. */
@@ -111,7 +111,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    */
   private final Queue<Object> messages = new ArrayDeque<>(4);
 
-  /** Whether a message is requested. */
+  /** Whether the connection is ready to process the next message. */
   private boolean reading;
 
   private boolean delivering;
@@ -151,7 +151,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     deliver();
   }
 
-  /** Processes messages while they are requested. A loop, because processing requests the next. */
+  /** Processes queued messages on demand. The loop avoids recursion through {@link #read}. */
   private void deliver() {
     if (delivering) {
       return;
@@ -227,7 +227,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Passes the gate, and begins to read the body. */
+  /** Passes the request through admission control, and starts reading its body. */
   private void admit(IncomingRequest incoming, RequestPolicy policy) {
     CompletableFuture<Void> keys = callers.awaitKeys(incoming.head().headers(), policy.level());
     if (keys == null) {
@@ -240,7 +240,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void admitNow(IncomingRequest incoming, RequestPolicy policy) {
     if (!channel.isActive()) {
-      return; // the caller has left while the request waited
+      return; // the client disconnected while the JWT keys were being fetched
     }
     state = State.RECEIVING;
     deadlineNanos = now() + GRACE_NANOS;
@@ -271,7 +271,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Proxies may send the whole URL, and {@code *} stands for the server (RFC 9112, section 3.2).
+   * Converts a request target to origin form (RFC 9112, section 3.2). Proxies may send an absolute
+   * URL, and {@code *} denotes the server as a whole.
    */
   private static String originForm(String uri) {
     if (uri.equals("*")) {
@@ -350,7 +351,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The caller has half-closed the connection and may still read a response. */
+  /** Handles a half-close, after which the client may still read a response. */
   private void endOfInput() {
     reading = false;
     if (state == State.RECEIVING) {
@@ -362,7 +363,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   // ---- handling ----
 
-  /** Keeps reading, because only a read detects a disconnect. */
+  /** Registers the disconnect action and keeps reading, as only a read detects a disconnect. */
   void watchForHangUp(Runnable action) {
     onHangUp = action;
     channel.read();
@@ -498,7 +499,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       state = State.DISCARDING;
       deadlineNanos = now() + GRACE_NANOS;
       if (channel instanceof DuplexChannel duplex) {
-        duplex.shutdownOutput(); // the caller sees at once that this was the last response
+        duplex.shutdownOutput(); // signals immediately that this was the last response
       }
       read();
     } else if (last || port.isClosing()) {

@@ -24,7 +24,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The HTTP/1.1 connections of one port. Another server accepts them. */
+/**
+ * Manages the HTTP/1.1 connections of one port and enforces their limits. The listening socket
+ * belongs to another class, which hands accepted channels to this one.
+ */
 public final class HttpConnections implements AutoCloseable {
   static final int MAX_LINE_BYTES = 16 << 10;
   static final int MAX_HEADER_BYTES = 32 << 10;
@@ -38,13 +41,13 @@ public final class HttpConnections implements AutoCloseable {
 
   final Routes routes;
 
-  /** Null = the routes answer everything. */
+  /** The application that serves the remaining paths, or null if the routes serve all requests. */
   final @Nullable WebApplication application;
 
   final SiteCheck site;
   final Gate gate;
 
-  /** For handlers that block. */
+  /** The executor for blocking handlers. */
   final ExecutorService threads;
 
   private final Set<String> proxies;
@@ -106,7 +109,7 @@ public final class HttpConnections implements AutoCloseable {
     return closing;
   }
 
-  /** Answers the requests of a new connection. */
+  /** Sets up a new connection to serve HTTP requests, or closes it if a limit is exceeded. */
   void serve(Channel channel, int maxLineBytes) {
     channel.config().setAutoRead(false);
     // A caller may half-close after the request, as nc does, and still read the response.
@@ -138,8 +141,8 @@ public final class HttpConnections implements AutoCloseable {
   }
 
   /**
-   * Takes over a connection that is open already. Call it on the connection's event loop, before
-   * the pipeline passes on the first byte.
+   * Takes over a connection that is already active. This method must be called on the connection's
+   * event loop, before the pipeline forwards the first byte.
    */
   public void adopt(Channel channel) {
     // With the system's default, detecting a dead peer of an idle stream takes two hours.

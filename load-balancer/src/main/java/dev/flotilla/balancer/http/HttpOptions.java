@@ -8,14 +8,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of the HTTP server.
+ * The settings of an HTTP server.
  *
- * @param port 0 = any free port
- * @param hostNames public host names by which callers may address this server; see {@link
+ * @param port the port to listen on, or 0 for any free port
+ * @param hostNames the public host names by which callers may address this server; see {@link
  *     SiteCheck}
- * @param proxies IP addresses of reverse proxies, whose {@code X-Forwarded-For} names the caller
+ * @param proxies the IP addresses of reverse proxies whose {@code X-Forwarded-For} header is
+ *     trusted
  * @param drain how long closing waits for requests in flight
- * @param credentials for TLS; null = plain text
+ * @param credentials the TLS credentials, or null for plain text
  */
 public record HttpOptions(
     String host,

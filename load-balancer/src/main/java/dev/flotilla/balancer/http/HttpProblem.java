@@ -6,7 +6,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A request that was refused or failed. Has no stack trace, because it is part of normal operation.
+ * An error response to an HTTP request, usually sent as an RFC 9457 problem document. The {@code
+ * outcome} tells the client whether the request had no effect or may have been applied. The
+ * exception has no stack trace, because it is part of normal operation.
  */
 public final class HttpProblem extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -17,7 +19,7 @@ public final class HttpProblem extends RuntimeException {
   private final boolean retryable;
   private final ResponseMeta meta;
 
-  /** The index of the transaction's operation that caused it; -1 = none. */
+  /** The index of the transaction's operation that caused the problem, or -1 if there is none. */
   private final int op;
 
   public HttpProblem(
@@ -47,12 +49,18 @@ public final class HttpProblem extends RuntimeException {
     this.op = op;
   }
 
-  /** This problem as that of a whole transaction, with the field {@code op}. */
+  /**
+   * Returns a copy that attributes the problem to one operation of a transaction, in the field
+   * {@code op}.
+   */
   public HttpProblem ofOperation(int index, String newDetail) {
     return new HttpProblem(status, code, outcome, retryable, meta, newDetail, index);
   }
 
-  /** Refused before it was sent to a group. It had no effect, and a retry fails too. */
+  /**
+   * Returns the problem for a request that was rejected before it reached a group. The request had
+   * no effect, and a retry would fail too.
+   */
   public static HttpProblem refused(int status, String code, String detail) {
     return new HttpProblem(status, code, OutcomeCode.NOT_APPLIED, false, ResponseMeta.NONE, detail);
   }
@@ -61,7 +69,7 @@ public final class HttpProblem extends RuntimeException {
     return refused(400, "BAD_REQUEST", detail);
   }
 
-  /** Credentials are missing or invalid. */
+  /** Returns the problem for missing or invalid credentials. */
   public static HttpProblem unauthenticated(String detail) {
     return refused(401, "UNAUTHENTICATED", detail);
   }
@@ -91,18 +99,24 @@ public final class HttpProblem extends RuntimeException {
         429, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
   }
 
-  /** What the request needs does not answer. It had no effect, and a retry may succeed. */
+  /**
+   * Returns the problem for an unavailable dependency. The request had no effect, and a retry may
+   * succeed.
+   */
   public static HttpProblem unavailable(String detail) {
     return new HttpProblem(
         503, "UNAVAILABLE", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
   }
 
-  /** A bug. */
+  /** Returns the problem for an internal error, which indicates a bug. */
   public static HttpProblem internal(ResponseMeta meta, String detail) {
     return new HttpProblem(500, "INTERNAL", OutcomeCode.UNKNOWN, false, meta, detail);
   }
 
-  /** No answer came, so the request may have taken effect. */
+  /**
+   * Returns the problem for a request that got no response from the cluster, and so may have taken
+   * effect.
+   */
   public static HttpProblem unconfirmed(String detail) {
     return new HttpProblem(
         503, "UNAVAILABLE", OutcomeCode.UNKNOWN, true, ResponseMeta.NONE, detail);
@@ -148,7 +162,7 @@ public final class HttpProblem extends RuntimeException {
 
   private String title() {
     return switch (status) {
-      // Netty has the names from before RFC 9110 for these two.
+      // Netty uses the reason phrases from before RFC 9110 for these two statuses.
       case 413 -> "Content Too Large";
       case 414 -> "URI Too Long";
       default -> HttpResponseStatus.valueOf(status).reasonPhrase();

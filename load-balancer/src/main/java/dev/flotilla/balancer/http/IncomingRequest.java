@@ -6,8 +6,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of which only the head has been read. The body stays in the network's buffers until the
- * gate has admitted the request, so a refused caller costs no memory.
+ * An HTTP request of which only the request line and headers have been read. The body stays in the
+ * socket buffers until admission control has accepted the request, so a rejected request uses no
+ * memory.
  */
 public final class IncomingRequest {
   private final HttpConnection connection;
@@ -32,7 +33,7 @@ public final class IncomingRequest {
     return path;
   }
 
-  /** The query as sent, without the question mark; null = none. */
+  /** Returns the raw query without the question mark, or null if there is none. */
   public @Nullable String query() {
     return query;
   }
@@ -43,8 +44,9 @@ public final class IncomingRequest {
   }
 
   /**
-   * Authenticates the caller, checks its level, counts the request and reads the body. Call it
-   * once. The future completes on the event loop, with an {@link HttpProblem} if a step refuses.
+   * Authenticates the caller, checks its privilege, counts the request as in flight, and reads the
+   * body. This method must be called only once. The future completes on the event loop, and fails
+   * with an {@link HttpProblem} if any step rejects the request.
    */
   public CompletableFuture<WebRequest> admit(RequestPolicy policy) {
     return connection.admitForApplication(this, policy);

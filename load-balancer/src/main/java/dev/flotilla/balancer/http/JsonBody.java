@@ -36,7 +36,7 @@ public final class JsonBody {
     return MAPPER.createArrayNode();
   }
 
-  /** A record or a list of records, with its components as fields. */
+  /** Converts a record, or a list of records, to JSON with the record components as fields. */
   public static JsonNode of(Object value) {
     return MAPPER.valueToTree(value);
   }
@@ -46,9 +46,10 @@ public final class JsonBody {
   }
 
   /**
-   * Parses an object. Only for small bodies: a tree can take fifty times the memory of the text.
+   * Parses a JSON object into a tree. Use this only for small bodies, because a tree can take fifty
+   * times the memory of the text.
    *
-   * @throws HttpProblem 400
+   * @throws HttpProblem with status 400 if the body is not a JSON object
    */
   public static JsonNode tree(byte[] body) {
     requireUtf8(body);
@@ -65,11 +66,11 @@ public final class JsonBody {
   }
 
   /**
-   * Parses an object whose fields are all strings.
+   * Parses a JSON object whose fields are all strings.
    *
-   * @param required names of required fields
-   * @param optional names of optional fields; others are refused
-   * @throws HttpProblem 400
+   * @param required the names of the required fields
+   * @param optional the names of the optional fields; any other field is rejected
+   * @throws HttpProblem with status 400 if the body is invalid
    */
   public static Map<String, String> strings(
       byte[] body, Set<String> required, Set<String> optional) {
@@ -109,9 +110,10 @@ public final class JsonBody {
   }
 
   /**
-   * Other encodings of the same characters would make different keys equal.
+   * Checks that the body is well-formed UTF-8. Accepting other encodings of the same characters
+   * would map different byte sequences to the same key.
    *
-   * @throws HttpProblem 400 when a body is not well-formed UTF-8
+   * @throws HttpProblem with status 400 otherwise
    */
   public static void requireUtf8(byte[] body) {
     if (!UnsafeByteOperations.unsafeWrap(body).isValidUtf8()) {
@@ -140,7 +142,7 @@ public final class JsonBody {
         + position(line, at - lineStart + 1);
   }
 
-  /** The cause and the position of a parser's error. Columns count bytes. */
+  /** Returns the cause and position of a parse error. Columns are counted in bytes. */
   public static String describe(JacksonException error) {
     String cause = ParserMessages.plain(error.getOriginalMessage());
     TokenStreamLocation at = error.getLocation();
@@ -154,12 +156,15 @@ public final class JsonBody {
   }
 
   /**
-   * @throws HttpProblem 400 for half a surrogate pair, which JSON can escape and UTF-8 cannot
-   *     encode
+   * Encodes a field's text as UTF-8.
+   *
+   * @throws HttpProblem with status 400 for an unpaired surrogate, which JSON can escape but UTF-8
+   *     cannot encode
    */
   public static byte[] utf8(String text, String name) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    // Half a pair has become a question mark. This test is many times faster than an encoder's.
+    // getBytes() replaces an unpaired surrogate by '?'. This round trip is many times faster than a
+    // check with a CharsetEncoder.
     if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
       throw HttpProblem.badRequest(name + " holds half a character: an unpaired surrogate");
     }

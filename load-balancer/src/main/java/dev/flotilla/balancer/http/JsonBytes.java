@@ -55,7 +55,7 @@ public final class JsonBytes {
             .raw("\"");
   }
 
-  /** Appends the inside of a string; the bytes must be valid UTF-8. */
+  /** Appends escaped string content without quotes. The bytes must be valid UTF-8. */
   public JsonBytes escaped(byte[] utf8) {
     reserve(utf8.length + 16);
     for (byte b : utf8) {
@@ -64,7 +64,7 @@ public final class JsonBytes {
     return this;
   }
 
-  /** Appends the inside of a string. Invalid UTF-8 becomes U+FFFD. */
+  /** Appends escaped string content without quotes. Invalid UTF-8 becomes U+FFFD. */
   public JsonBytes escaped(ByteString text) {
     if (!text.isValidUtf8()) {
       return escaped(text.toString(StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8));
@@ -117,7 +117,7 @@ public final class JsonBytes {
     }
   }
 
-  /** The written bytes. Do not write afterwards. */
+  /** Returns the written bytes without copying them. Nothing may be appended afterwards. */
   public ByteBuffer toBuffer() {
     return ByteBuffer.wrap(bytes, 0, length);
   }

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.http;
 
 import java.util.Arrays;
 
-/** Percent-decoding to bytes. */
+/** Decodes percent-encoded parts of URLs and forms to raw bytes. */
 public final class PercentCoding {
   private PercentCoding() {}
 
@@ -19,8 +19,8 @@ public final class PercentCoding {
   /**
    * Decodes {@code bytes[from, to)}.
    *
-   * @param plusIsSpace as in forms and query strings
-   * @throws HttpProblem 400 when a percent sign is not followed by two hex digits
+   * @param plusIsSpace whether {@code +} denotes a space, as in forms and query strings
+   * @throws HttpProblem with status 400 if a percent sign is not followed by two hex digits
    */
   public static byte[] decode(byte[] bytes, int from, int to, boolean plusIsSpace) {
     byte[] decoded = new byte[to - from];

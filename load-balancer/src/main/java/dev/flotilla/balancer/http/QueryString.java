@@ -15,7 +15,9 @@ public final class QueryString {
   private QueryString() {}
 
   /**
-   * @throws HttpProblem 400 for a parameter that is unknown, duplicate or badly encoded
+   * Parses a raw query string that may contain only the known parameters.
+   *
+   * @throws HttpProblem with status 400 if a parameter is unknown, repeated or badly encoded
    */
   public static QueryString parse(@Nullable String raw, Set<String> known) {
     QueryString query = new QueryString();
@@ -52,9 +54,9 @@ public final class QueryString {
   }
 
   /**
-   * False when the parameter is absent.
+   * Returns a boolean parameter, or false if it is absent.
    *
-   * @throws HttpProblem 400 unless it is a boolean
+   * @throws HttpProblem with status 400 if the value is not a boolean
    */
   public boolean flag(String name) {
     return text(name).map(value -> RequestValues.flag(name, value)).orElse(false);

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates the requests of one connection. Caches the last caller, which rarely changes. Not
- * thread-safe.
+ * Authenticates the requests of one HTTP connection. The most recent caller is cached, because it
+ * rarely changes. Not thread-safe.
  */
 final class RequestCallers {
   private final Gate gate;
@@ -34,7 +34,9 @@ final class RequestCallers {
   private @Nullable AccessRules lastRules;
 
   /**
-   * @param proxies IP addresses whose {@code X-Forwarded-For} names the caller
+   * Creates the authenticator of a connection.
+   *
+   * @param proxies the IP addresses whose {@code X-Forwarded-For} header is trusted
    */
   RequestCallers(Gate gate, Set<String> proxies, String address, Channel channel) {
     this.channel = channel;
@@ -45,9 +47,10 @@ final class RequestCallers {
   }
 
   /**
-   * The caller of a request.
+   * Identifies the caller of a request, and checks that it has the required privilege.
    *
-   * @throws HttpProblem 401, 403, or 503 until the access rules are loaded
+   * @throws HttpProblem with status 401 or 403 if access is denied, or 503 until the access rules
+   *     are loaded
    */
   Caller of(HttpHeaders headers, Level needed, String path) {
     AccessRules rules = gate.access().rules();
@@ -84,7 +87,10 @@ final class RequestCallers {
         "permission denied: this needs the level " + needed.name().toLowerCase(Locale.ROOT));
   }
 
-  /** Completes when {@link #of} can decide; null = it can now. */
+  /**
+   * Returns a future that completes when the JWT signing keys that {@link #of} needs have been
+   * fetched, or null if there is no need to wait.
+   */
   @Nullable CompletableFuture<Void> awaitKeys(HttpHeaders headers, Level needed) {
     String credentials =
         gate.access().rules().isOpen() || needed == Level.ANYONE ? null : credentials(headers);

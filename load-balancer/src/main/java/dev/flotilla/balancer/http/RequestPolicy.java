@@ -2,18 +2,24 @@ package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.access.Level;
 
-/** What the gate demands of a request before its body is read. */
+/** The requirements that admission control checks for an HTTP request before its body is read. */
 public interface RequestPolicy {
 
-  /** The level that a caller needs. With {@link Level#USER}, keys are checked per operation. */
+  /**
+   * Returns the privilege that the caller needs. With {@link Level#USER}, key permissions are
+   * checked per operation.
+   */
   Level level();
 
   /**
-   * Whether the request counts as an operation. Operators' requests count as queries, so that they
-   * work under overload.
+   * Returns whether the request counts against the limit on data operations in flight. Operators'
+   * requests are limited separately, so that they still work under overload.
    */
   boolean admitted();
 
-  /** A larger body is refused with 413; with 0, a body is ignored. */
+  /**
+   * Returns the maximum body size, above which the request is rejected with 413. If this is 0, any
+   * body is ignored.
+   */
   int maxBodyBytes();
 }

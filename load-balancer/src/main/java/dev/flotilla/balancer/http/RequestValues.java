@@ -6,18 +6,19 @@ import dev.flotilla.text.InvalidValueException;
 import java.util.function.Supplier;
 
 /**
- * Values of a request's parameters, headers and fields. Each method throws {@link HttpProblem} 400.
+ * Parses the values of a request's parameters, headers and fields. Each method throws an {@link
+ * HttpProblem} with status 400 for an invalid value.
  */
 public final class RequestValues {
   private RequestValues() {}
 
-  /** 1 or more. */
+  /** Parses a TTL such as {@code 30s}. The result is at least 1. */
   public static long ttlMillis(String text) {
     return read(
         "ttl", "a duration such as 500ms, 30s, 5m, 2h, 7d", () -> Durations.parseTtlMillis(text));
   }
 
-  /** 1 or more. */
+  /** Parses a timeout such as {@code 500ms}. The result is at least 1. */
   public static long timeoutMillis(String name, String text) {
     return read(name, "a duration such as 500ms or 2s", () -> Durations.parseMillis(text));
   }

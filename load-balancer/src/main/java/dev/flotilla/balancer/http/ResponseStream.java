@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 
 /**
- * Writes to a {@link ChunkedBody}, and blocks while the caller reads slower than the body is
- * produced. So little of the body is in memory.
+ * A blocking stream over a {@link ChunkedBody}. Writes block while the client reads more slowly
+ * than the body is produced, so only a small part of the body is in memory.
  */
 final class ResponseStream extends OutputStream {
   static final int CHUNK_BYTES = 16 << 10;
@@ -26,7 +26,9 @@ final class ResponseStream extends OutputStream {
   }
 
   /**
-   * @throws IOException when the caller has disconnected
+   * Writes the bytes in chunks.
+   *
+   * @throws IOException if the client has disconnected
    */
   @Override
   public void write(byte[] bytes, int from, int length) throws IOException {

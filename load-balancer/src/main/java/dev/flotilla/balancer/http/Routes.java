@@ -11,12 +11,12 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All routes, by path and method. Immutable. */
+/** An immutable routing table of HTTP handlers, keyed by path and method. */
 public final class Routes {
   private final List<Route> all;
   private final Map<String, Map<String, Route>> byPath = new HashMap<>();
 
-  /** Routes with a variable last part, by prefix, the longest first. */
+  /** The routes whose path ends in a variable, keyed by the fixed prefix, longest first. */
   private final Map<String, Map<String, Route>> byPrefix =
       new TreeMap<>(Comparator.comparingInt(String::length).reversed().thenComparing(path -> path));
 
@@ -30,6 +30,8 @@ public final class Routes {
   }
 
   /**
+   * Creates a routing table.
+   *
    * @param errors converts the failures of requests that have no route into responses
    */
   public Routes(List<Route> routes, Function<HttpProblem, WebResponse> errors) {
@@ -59,7 +61,10 @@ public final class Routes {
     return methods(path) != null;
   }
 
-  /** Never fails: unknown paths and methods have routes that return an error. */
+  /**
+   * Returns the route for a request. Unknown paths and methods get a route that responds with an
+   * error.
+   */
   Route find(String method, String path) {
     Map<String, Route> methods = methods(path);
     if (methods == null) {
@@ -94,7 +99,10 @@ public final class Routes {
     return byPath.get(plain(path));
   }
 
-  /** The path percent-decoded and without parameters, as in {@code /r%65quest;a=b}. */
+  /**
+   * Percent-decodes the path and strips its parameters, so that {@code /r%65quest;a=b} becomes
+   * {@code /request}.
+   */
   private static String plain(String path) {
     int end = path.indexOf(';');
     byte[] bytes = (end < 0 ? path : path.substring(0, end)).getBytes(StandardCharsets.ISO_8859_1);
@@ -118,6 +126,8 @@ public final class Routes {
    * A handler for one method and path.
    *
    * @param path ends in {@code /{name}} if any text may follow, including slashes
+   * @param admitted whether a request counts against the limit on data operations in flight
+   * @param level the privilege that the caller needs
    * @param errors converts a failure into a response
    */
   public record Route(
@@ -141,7 +151,7 @@ public final class Routes {
       return new Route(method, path, maxBodyBytes, true, Level.USER, handler, WebResponse::problem);
     }
 
-    /** A page for operators, served under overload too. */
+    /** Returns a read-only route for operators, which is served even under overload. */
     public static Route page(String path, Handler.Blocking handler) {
       return new Route("GET", path, 0, false, Level.OBSERVE, handler, WebResponse::problem);
     }

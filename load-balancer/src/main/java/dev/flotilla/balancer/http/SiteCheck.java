@@ -16,18 +16,23 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects a server in a private network from malicious web pages opened inside that network.
+ * Protects a server in a private network from malicious web pages that are opened inside that
+ * network.
  *
  * <ul>
- *   <li>DNS rebinding: a page of {@code evil.example} lets that name resolve to this server and
- *       then reads from it. So the server accepts only host names that an attacker cannot register:
- *       IP addresses, names without a dot, names of private domains, and those that are configured.
- *   <li>Cross-site requests: a page sends a form to this server. So requests that change something
- *       must come from pages of this server, or not from a browser.
+ *   <li>DNS rebinding: a page from {@code evil.example} makes that name resolve to this server and
+ *       then reads from it. The server therefore accepts only host names that an attacker cannot
+ *       register: IP addresses, names without a dot, names in private domains, and configured
+ *       names.
+ *   <li>Cross-site request forgery: a page submits a form to this server. State-changing requests
+ *       must therefore come from this server's own pages, or from a client that is not a browser.
  * </ul>
  */
 public final class SiteCheck {
-  /** Reserved for private use, or without a registry (RFC 6761, RFC 6762, RFC 9476). */
+  /**
+   * Domain suffixes that are reserved for private use or cannot be registered (RFC 6761, RFC 6762,
+   * RFC 9476).
+   */
   private static final List<String> PRIVATE_DOMAINS =
       List.of(".localhost", ".local", ".internal", ".test", ".home.arpa", ".svc");
 
@@ -39,14 +44,19 @@ public final class SiteCheck {
   private final Set<String> hostNames;
 
   /**
-   * @param hostNames public names of this server, in lower case
+   * Creates the check.
+   *
+   * @param hostNames the public names of this server, in lower case
    */
   public SiteCheck(Set<String> hostNames) {
     this.hostNames = hostNames;
   }
 
   /**
-   * @throws HttpProblem 400, 403 or 421
+   * Checks the request's host and origin.
+   *
+   * @throws HttpProblem with status 400 for a malformed host, 421 for an unknown host, or 403 for a
+   *     cross-site request
    */
   public void check(HttpRequest request) {
     HttpHeaders headers = request.headers();
@@ -59,7 +69,10 @@ public final class SiteCheck {
     }
   }
 
-  /** The host that a request addresses (RFC 9112, section 3.2); null = HTTP/1.0 names none. */
+  /**
+   * Returns the host that a request addresses (RFC 9112, section 3.2), or null for an HTTP/1.0
+   * request without one.
+   */
   private static @Nullable String host(HttpRequest request) {
     Iterator<String> hosts = request.headers().valueStringIterator(HttpHeaderNames.HOST);
     String host = hosts.hasNext() ? hosts.next() : null;
@@ -123,7 +136,8 @@ public final class SiteCheck {
     if (site != null) {
       return !site.equals("same-origin") && !site.equals("none");
     }
-    // Browsers send Sec-Fetch-Site to https and localhost only, but Origin with every such request.
+    // Browsers send Sec-Fetch-Site only to HTTPS and localhost, but Origin with every
+    // state-changing request.
     String origin = headers.get(HttpHeaderNames.ORIGIN);
     return origin != null && !authority(origin).equalsIgnoreCase(host);
   }

@@ -2,16 +2,18 @@ package dev.flotilla.balancer.http;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Answers the requests that a connection does not answer with its own {@link Routes}. */
+/** Handles the HTTP requests that a connection does not serve directly from its {@link Routes}. */
 public interface WebApplication {
 
   /**
-   * Whether the next request for this path is the application's.
+   * Returns whether this application should handle the next request for the path.
    *
-   * @param path as sent, without the query
+   * @param path the raw path, without the query
    */
   boolean serves(String path);
 
-  /** Called on the connection's event loop, so it must not block. */
+  /**
+   * Handles a request. This method is called on the connection's event loop, so it must not block.
+   */
   CompletableFuture<WebResponse> handle(IncomingRequest request);
 }

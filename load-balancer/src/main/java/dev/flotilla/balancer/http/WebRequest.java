@@ -15,9 +15,12 @@ import io.netty.util.AsciiString;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A request. Memory is counted and allocated as its body arrives; handlers see it complete. */
+/**
+ * An authenticated HTTP request. Memory is reserved and allocated as the body arrives, and handlers
+ * see the request only once it is complete.
+ */
 public final class WebRequest {
-  /** Holds the dashboard's token. */
+  /** The name of the cookie that holds the dashboard's authentication token. */
   public static final String TOKEN_COOKIE = "flotilla-token";
 
   private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
@@ -54,14 +57,14 @@ public final class WebRequest {
     return path;
   }
 
-  /** The query as sent, without the question mark; null = none. */
+  /** Returns the raw query without the question mark, or null if there is none. */
   public @Nullable String query() {
     return query;
   }
 
   /**
-   * A header; null = none. Several lines of the same name are one value with commas (RFC 9110,
-   * section 5.3).
+   * Returns a header's value, or null if it is absent. Repeated headers are joined with commas (RFC
+   * 9110, section 5.3).
    */
   public @Nullable String header(String name) {
     HttpHeaders headers = head.headers();
@@ -75,9 +78,10 @@ public final class WebRequest {
   }
 
   /**
-   * For writes that have no ETag to compare. They must not happen in spite of a condition.
+   * Rejects a conditional request. Writes that have no ETag to compare call this, so that a
+   * precondition is never silently ignored.
    *
-   * @throws HttpProblem 400
+   * @throws HttpProblem with status 400 if the request is conditional
    */
   public void requireUnconditional() {
     if (isConditional()) {
@@ -93,7 +97,7 @@ public final class WebRequest {
     return permit.caller();
   }
 
-  /** The permit through which the handler executes operations. */
+  /** Returns the admission permit through which the handler executes operations. */
   public Permit permit() {
     return permit;
   }
@@ -109,7 +113,10 @@ public final class WebRequest {
   // ---- receiving ----
 
   /**
-   * @throws HttpProblem when too many requests are in flight, or the announced body is refused
+   * Counts a data operation as in flight, and validates the headers that describe the body.
+   *
+   * @throws HttpProblem if too many requests are in flight, or the body's length or encoding is
+   *     unacceptable
    */
   void admit() {
     if (policy.admitted()) {
@@ -135,10 +142,10 @@ public final class WebRequest {
   }
 
   /**
-   * Copies a part of the body. The network's buffer is not kept, because it may be much larger than
-   * what one slow sender has put into it.
+   * Appends a copy of a chunk to the body. The network buffer is not retained, because it may be
+   * much larger than the data that a slow sender has put into it.
    *
-   * @throws HttpProblem 413 or 429
+   * @throws HttpProblem with status 413 if the body is too large, or 429 if no memory is available
    */
   void add(ByteBuf part) {
     int count = part.readableBytes();
@@ -160,10 +167,11 @@ public final class WebRequest {
   }
 
   /**
-   * Completes the body, and admits a query. Queries are small and count only once fully received,
-   * so stalled senders cannot use up the limit.
+   * Completes the body, and counts an operator's request or health probe as in flight. Such
+   * requests are small and count only once fully received, so stalled senders cannot exhaust their
+   * limit.
    *
-   * @throws HttpProblem 429
+   * @throws HttpProblem with status 429 if too many are in flight
    */
   void complete() {
     if (!policy.admitted()) {

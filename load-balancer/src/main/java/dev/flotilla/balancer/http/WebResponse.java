@@ -24,7 +24,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The response of a route. Not thread-safe. */
+/** A mutable HTTP response, whose body is either a buffer or a stream. Not thread-safe. */
 public final class WebResponse {
   public static final String JSON = "application/json";
   private static final String PROBLEM_JSON = "application/problem+json";
@@ -36,12 +36,12 @@ public final class WebResponse {
   private static final AsciiString DATE = AsciiString.cached("Date");
   private static final AsciiString CONNECTION = AsciiString.cached("Connection");
 
-  /** RFC 9110, section 5.6.7. */
+  /** The date format of RFC 9110, section 5.6.7. */
   private static final DateTimeFormatter HTTP_DATE =
       DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  /** Cached; changes once a second. */
+  /** The cached value of the Date header, which changes once per second. */
   private static volatile CurrentDate date = new CurrentDate(0, AsciiString.EMPTY_STRING);
 
   private record CurrentDate(long second, AsciiString text) {}
@@ -63,10 +63,10 @@ public final class WebResponse {
   private @Nullable ByteBuffer body;
   @Nullable ChunkedBody chunks;
 
-  /** Fills {@link #chunks}; null = the route does so itself. */
+  /** The producer that fills {@link #chunks}, or null if the handler writes the chunks itself. */
   @Nullable Stream writer;
 
-  /** Size of the body of the corresponding GET. */
+  /** In a response to HEAD, the size of the body that GET would return. */
   private int omittedBytes;
 
   public WebResponse(int status) {
@@ -77,7 +77,9 @@ public final class WebResponse {
     return json(status, ByteBuffer.wrap(JsonBody.bytes(body)));
   }
 
-  /** For frequent responses, which are written without a JSON tree. */
+  /**
+   * Returns a response with already encoded JSON, for hot paths that avoid building a JSON tree.
+   */
   public static WebResponse json(int status, ByteBuffer body) {
     return new WebResponse(status).body(JSON, body);
   }
@@ -134,7 +136,7 @@ public final class WebResponse {
     return this;
   }
 
-  /** For HEAD: the content type and length of the corresponding GET. */
+  /** Sets the content type and length without a body, for a response to HEAD. */
   public WebResponse sizeOnly(String type, int bytes) {
     contentType = type;
     omittedBytes = bytes;
@@ -205,11 +207,12 @@ public final class WebResponse {
   }
 
   /**
-   * The {@code X-Flotilla-} headers, which identify the group that answered. Every response has
-   * them, so that a program can tell a balancer from any other web server.
+   * The values of the {@code X-Flotilla-} headers, which identify the group that served the
+   * request. Every response has these headers, so that a program can distinguish a balancer from
+   * any other web server.
    *
    * @param group the group's name, or {@code none}
-   * @param revision of the key, 0 when absent or unknown
+   * @param revision the key's revision, or 0 if it is absent or unknown
    */
   public record ResponseMeta(String group, long term, long revision) {
     public static final String NO_GROUP = "none";

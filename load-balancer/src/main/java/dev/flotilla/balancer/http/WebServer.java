@@ -20,12 +20,16 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 
 /**
- * The balancer's HTTP port. Its connections live on the event loops that also carry the streams to
- * the nodes, so a request needs no thread switch.
+ * The balancer's HTTP server. Connections run on the same event loops as the gRPC streams to the
+ * nodes, so a request needs no thread switch.
  */
 public final class WebServer implements AutoCloseable {
 
-  /** Request line length, in keys: prefix, start, end and cursor, at three characters per byte. */
+  /**
+   * The maximum length of a request line, as a multiple of the maximum key size. A listing has four
+   * keys (prefix, start, end and cursor), and percent-encoding needs up to three characters per
+   * byte.
+   */
   private static final int LINE_KEYS = 12;
 
   private final Channel listener;
@@ -39,9 +43,9 @@ public final class WebServer implements AutoCloseable {
   }
 
   /**
-   * Binds and serves.
+   * Binds the port and starts serving.
    *
-   * @throws IOException when the address cannot be bound; the message names it
+   * @throws IOException if the address cannot be bound; the message includes the address
    */
   public static WebServer start(
       HttpOptions options,

@@ -11,16 +11,21 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/** INFO's section Keyspace, and its field {@code expired_keys}. Thread-safe. */
+/**
+ * Provides the Keyspace section and the {@code expired_keys} field of Redis's INFO command.
+ * Thread-safe.
+ */
 public final class KeyspaceInfo {
   private final KeyspaceStatistics statistics;
   private final LongSupplier shardedKeys;
   private final boolean legacy;
 
   /**
-   * @param shardedKeys the last known number of all sharded keys; it must not block
-   * @param legacy whether to report that number as {@code db0}, like release 0.5, even if the
-   *     groups have counters
+   * Creates an instance.
+   *
+   * @param shardedKeys supplies the last known total of all sharded keys, and must not block
+   * @param legacy whether to report that total as {@code db0}, as release 0.5 does, even if the
+   *     groups keep per-database counters
    */
   public KeyspaceInfo(KeyspaceStatistics statistics, LongSupplier shardedKeys, boolean legacy) {
     this.statistics = statistics;
@@ -32,7 +37,9 @@ public final class KeyspaceInfo {
     return !legacy && statistics.isSupported();
   }
 
-  /** See {@link KeyspaceStatistics#refresh}. */
+  /**
+   * Refreshes the per-database counters, if they are used. See {@link KeyspaceStatistics#refresh}.
+   */
   public CompletableFuture<Void> refresh() {
     return usesCounters() ? statistics.refresh() : CompletableFuture.allOf();
   }
@@ -42,7 +49,9 @@ public final class KeyspaceInfo {
   }
 
   /**
-   * @param isVisible whether the caller may learn the size of a range of keys
+   * Adds a field for each database that the caller may see.
+   *
+   * @param isVisible tests whether the caller may see the size of a key range
    */
   public void addFields(Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
     for (DatabaseCount count : visibleCounts(isVisible)) {

@@ -16,9 +16,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * INFO's section Memory. Alerts divide {@code used_memory} by {@code maxmemory} to foresee OOM
- * errors and evictions. Here quotas cause those, so both fields describe the quota that covers the
- * caller's database. Without one, they describe the heap. Thread-safe.
+ * Provides the Memory section of Redis's INFO command. Monitoring alerts divide {@code used_memory}
+ * by {@code maxmemory} to predict OOM errors and evictions. In Flotilla, storage quotas on key
+ * prefixes cause those, so both fields describe the quota that covers the caller's database.
+ * Without such a quota, they describe the heap. Thread-safe.
  */
 public final class MemoryInfo {
   private static final String UNITS = "BKMGT";
@@ -29,19 +30,24 @@ public final class MemoryInfo {
   private final Supplier<List<QuotaStatus>> quotas;
 
   /**
-   * The highest use that INFO has seen, by the quota's prefix; an empty key stands for the heap.
+   * The peak usage that INFO has observed, keyed by quota prefix. The empty optional is the key for
+   * the heap.
    */
   private final Map<Optional<String>, Long> peakBytes = new ConcurrentHashMap<>();
 
   /**
-   * @param quotas their last known use; it must not block
+   * Creates an instance.
+   *
+   * @param quotas supplies the quotas' last known usage, and must not block
    */
   public MemoryInfo(Supplier<List<QuotaStatus>> quotas) {
     this.quotas = quotas;
   }
 
   /**
-   * @param isVisible whether the caller may learn the size of a range of keys
+   * Adds the section's fields for a client of the given database.
+   *
+   * @param isVisible tests whether the caller may see the size of a key range
    */
   public void addFields(
       int database, Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
@@ -63,7 +69,7 @@ public final class MemoryInfo {
     addBytes("maxmemory", limit, out);
   }
 
-  /** The field {@code maxmemory} alone, which CONFIG GET reports too. */
+  /** Returns the value of {@code maxmemory}, which CONFIG GET also reports. */
   public long maxMemory(int database, Predicate<KeyInterval> isVisible) {
     return limitOf(quotaOver(database, isVisible));
   }

@@ -11,11 +11,17 @@ import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** This process's CPU times and resident memory, from Linux's {@code /proc}. */
+/**
+ * Reads this process's CPU times and resident memory from Linux's {@code /proc}, for Redis's INFO
+ * command.
+ */
 public final class ProcessInfo {
   private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s*(\\d+) kB");
 
-  /** Skips the program's name, which may contain any character, and the eleven fields after it. */
+  /**
+   * Extracts the four CPU times from {@code /proc/self/stat}. The pattern skips the program's name,
+   * which may contain any character, and the eleven fields after it.
+   */
   private static final Pattern TIMES =
       Pattern.compile("(?s).*\\)(?: \\S+){11} (\\d+) (\\d+) (\\d+) (\\d+)");
 
@@ -35,7 +41,7 @@ public final class ProcessInfo {
     this.directory = directory;
   }
 
-  /** Adds the fields of the section CPU. Other systems than Linux have none. */
+  /** Adds the fields of INFO's CPU section. Nothing is added on systems other than Linux. */
   public void addCpuTimes(BiConsumer<String, Object> out) {
     Matcher times = TIMES.matcher(read("stat"));
     if (times.lookingAt()) {
@@ -57,7 +63,7 @@ public final class ProcessInfo {
     try {
       return Files.readString(directory.resolve(file), StandardCharsets.ISO_8859_1);
     } catch (IOException _) {
-      return ""; // INFO omits what it does not know
+      return ""; // the fields are then omitted
     }
   }
 }

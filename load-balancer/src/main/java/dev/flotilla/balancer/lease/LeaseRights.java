@@ -20,17 +20,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Who may use a lease. A user who may write all keys may use all leases. Other users see, renew and
- * revoke only their own; a lease without an owner is theirs if they may write all its keys.
+ * Checks whether a caller may use an etcd-style lease. A user who may write all keys may use all
+ * leases. Other users can see, renew and revoke only their own. A lease without an owner counts as
+ * a user's own if the user may write all its keys.
  *
- * <p>Revoking a lease or attaching a key to it always requires write permission for all its keys,
- * as in etcd. The check runs before the command, so it misses keys attached in between.
+ * <p>As in etcd, revoking a lease or attaching a key to it always requires write permission for all
+ * its keys. The check runs before the command, so it misses keys that are attached in between.
  */
 public final class LeaseRights {
-  /** Each lease of a command costs a read. */
+  /** The maximum number of leases in one command. Checking each lease costs a read. */
   private static final int MAX_LEASES = 256;
 
-  /** How a protocol reads for one call, and how it words a refusal. */
+  /** The protocol-specific parts of a check: reading from the group, and creating errors. */
   public interface Protocol {
     /** Reads linearizably, whatever the caller's permissions. */
     CompletableFuture<MvccAnswer.Read> read(Query query);
@@ -49,9 +50,9 @@ public final class LeaseRights {
   }
 
   /**
-   * Completes when the caller may use all leases of the command.
+   * Checks that the caller may use all leases of the command. The future fails otherwise.
    *
-   * @param mustOwn whether a lease of another user is refused, whatever its keys
+   * @param mustOwn whether another user's lease is rejected regardless of its keys
    */
   public CompletableFuture<?> check(Command command, boolean mustOwn) {
     CompletableFuture<?> checked = CompletableFuture.completedFuture(true);
@@ -96,8 +97,8 @@ public final class LeaseRights {
   }
 
   /**
-   * Whether the caller may see a lease of the page. One without an owner costs a read, unless the
-   * caller may use all leases.
+   * Returns whether the caller may see a lease of the page. Checking a lease without an owner costs
+   * a read, unless the caller may use all leases.
    */
   public CompletableFuture<Boolean> isListed(LeasePage page, int index) {
     boolean all = mayUseAll();
@@ -107,7 +108,7 @@ public final class LeaseRights {
         : isOwn(page.getIds(index));
   }
 
-  /** Whether the lease is the caller's own. Reads it. */
+  /** Reads the lease, and returns whether the caller owns it. */
   public CompletableFuture<Boolean> isOwn(long lease) {
     return isOwn(lease, ByteString.EMPTY);
   }

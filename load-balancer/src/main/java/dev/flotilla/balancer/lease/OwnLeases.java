@@ -18,10 +18,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * {@link LeaseRights} for a protocol other than etcd's. It is stricter in one point: a key may be
- * attached only to a lease of the caller's own.
+ * Executes commands with the checks of {@link LeaseRights}, for protocols other than etcd's. One
+ * rule is stricter than in the etcd API: a key may be attached only to a lease that the caller
+ * owns.
  *
- * @param left the call's options, with the time that is left
+ * @param left supplies the call's options with the remaining timeout
  */
 public record OwnLeases(MvccService service, int group, Supplier<CallOptions> left)
     implements LeaseRights.Protocol {
@@ -29,7 +30,8 @@ public record OwnLeases(MvccService service, int group, Supplier<CallOptions> le
   /**
    * Executes a command unless it uses another user's lease. The future always completes normally.
    *
-   * @param command that the gate has permitted; a renewal has one lease
+   * @param command a command that admission control has authorised; a renewal must have exactly one
+   *     lease
    */
   public CompletableFuture<MvccAnswer> execute(Command command, Permit permit) {
     return checked(new LeaseRights(permit, this), command)
@@ -44,7 +46,7 @@ public record OwnLeases(MvccService service, int group, Supplier<CallOptions> le
     if (!command.hasRenewLeases() || rights.mayUseAll()) {
       return rights.check(command, true).thenApply(_ -> command);
     }
-    // No lease has the id 0, so another user's is answered like one that has ended.
+    // Another user's lease is replaced by id 0, which never exists, so it is reported as expired.
     return rights
         .isOwn(command.getRenewLeases().getIds(0))
         .thenApply(own ->

@@ -1,6 +1,6 @@
 /**
- * Who may use a lease, whatever the protocol. The gate cannot decide that alone, because it takes a
- * read of the lease's owner and keys.
+ * Access control for etcd-style leases, shared by all protocols. Admission control cannot make
+ * these checks on its own, because they require reading the lease's owner and keys from the group.
  */
 @NullMarked
 package dev.flotilla.balancer.lease;

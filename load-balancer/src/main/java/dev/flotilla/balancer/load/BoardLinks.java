@@ -20,20 +20,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A balancer's posts to the boards of the voters of {@code meta}, and its reads. Thread-safe. */
+/**
+ * A balancer's client for the load aggregators, which run on the voters of the metadata group and
+ * combine the statistics of all balancers. The client posts this balancer's report to every
+ * aggregator, and reads the other balancers' statistics from one of them. Thread-safe.
+ */
 final class BoardLinks {
-  /** Of one post. A board that has been restarted gets the rest in the next seconds. */
+  /**
+   * The maximum number of slow log entries per report. A restarted aggregator receives the
+   * remaining entries with the following reports.
+   */
   private static final int MAX_SLOW_ENTRIES = 256;
 
   private static final class Link {
     boolean isPosting;
 
-    /** Null unless the last post was answered. */
+    /** The reply to the most recently completed post, or null if that post failed. */
     @Nullable LoadPostReply reply;
 
     long repliedNanos;
 
-    /** Since when it has answered every post. */
+    /** The time since which every post to this aggregator has succeeded. */
     long sinceNanos;
   }
 
@@ -49,7 +56,10 @@ final class BoardLinks {
     this.nanoTime = nanoTime;
   }
 
-  /** Below level 6 a node may run a release that has no board. */
+  /**
+   * Returns the aggregators' addresses. The list is empty until the feature level (the cluster-wide
+   * version) reaches that of release 0.5, because older nodes have no aggregator.
+   */
   static List<String> addresses(Layout layout) {
     return layout.groups().stream()
         .filter(group -> group.isMeta() && layout.level() >= Levels.V0_5)
@@ -60,10 +70,11 @@ final class BoardLinks {
   }
 
   /**
-   * A board that has not answered the last post yet gets none, unless this is the last.
+   * Posts a report to the aggregators. An aggregator with a post still in flight is skipped, unless
+   * this is the balancer's final report.
    *
-   * @param slow the oldest first
-   * @return completes normally when all have answered or failed
+   * @param slow the slow log's entries, oldest first
+   * @return a future that completes normally when all posts have succeeded or failed
    */
   CompletableFuture<?> post(List<String> addresses, LoadPost post, List<SlowEntry> slow) {
     Map<String, Long> cursors = new TreeMap<>();
@@ -101,7 +112,10 @@ final class BoardLinks {
     return reply != null;
   }
 
-  /** The one that has answered for longest comes first, because it knows the most. */
+  /**
+   * Returns the aggregators that have replied recently. The one that has been responsive the
+   * longest comes first, because it has the most complete data.
+   */
   private synchronized List<Map.Entry<String, Link>> answering() {
     long now = nanoTime.getAsLong();
     return links.entrySet().stream()
@@ -111,12 +125,18 @@ final class BoardLinks {
         .toList();
   }
 
-  /** What the best board has last said of the other balancers; empty if none answers. */
+  /**
+   * Returns the preferred aggregator's latest reply, which summarises the other balancers, or empty
+   * if no aggregator is responsive.
+   */
   synchronized Optional<LoadPostReply> latest() {
     return answering().stream().findFirst().map(link -> link.getValue().reply);
   }
 
-  /** Empty if no board answers. Callers that ask meanwhile share the answer. */
+  /**
+   * Reads the other balancers' statistics. The result is empty if no aggregator responds.
+   * Concurrent callers share one request.
+   */
   CompletableFuture<Optional<LoadOfBalancers>> read(LoadQuery query) {
     CompletableFuture<Optional<LoadOfBalancers>> answer = new CompletableFuture<>();
     List<String> boards;
@@ -125,7 +145,8 @@ final class BoardLinks {
         return reading;
       }
       reading = answer;
-      // Two are enough to get past one that has just failed, within a caller's patience.
+      // Trying two aggregators tolerates one that has just failed, and stays within a caller's
+      // timeout.
       boards = answering().stream().map(Map.Entry::getKey).limit(2).toList();
     }
     readFirst(boards, query, answer);

@@ -2,9 +2,12 @@ package dev.flotilla.balancer.load;
 
 import java.util.Locale;
 
-/** The port at which an operation has arrived. */
+/** The protocol over which a client sent an operation. */
 public enum CallerProtocol {
-  /** Also the Java client and the commands, when they go through a balancer. */
+  /**
+   * The HTTP API. This includes the Java client and the command-line tool when they connect through
+   * a balancer.
+   */
   HTTP,
   ETCD,
   REDIS;

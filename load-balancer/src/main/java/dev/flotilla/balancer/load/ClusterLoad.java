@@ -38,14 +38,21 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Counts this balancer's operations, shares them, and reports those of all. Thread-safe. */
+/**
+ * Collects this balancer's workload statistics and slow log, and builds cluster-wide reports. Every
+ * second, the balancer posts its statistics to aggregators that run on the nodes of the metadata
+ * group, and receives the totals of the other balancers in return. Thread-safe.
+ */
 public final class ClusterLoad implements OperationListener, AutoCloseable {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A balancer that stops waits so long for the nodes to hear of it. */
+  /** How long a stopping balancer waits for the aggregators to acknowledge its final report. */
   private static final long LEAVING_MILLIS = 300;
 
-  /** The overview's history asks every five seconds. */
+  /**
+   * The number of per-second totals to keep. The dashboard's history samples them every five
+   * seconds.
+   */
   private static final int RECENT_SECONDS = 6;
 
   private static final int MAX_COMMAND_CHARS = 40;
@@ -62,9 +69,15 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private final BoardLinks boards;
   private final SlowLogSettings settings;
   private final RecentRefusals refusals;
+
+  /**
+   * A random id of this process run, which distinguishes a restarted balancer from its predecessor.
+   */
   private final long incarnation;
 
-  /** Both are empty until it starts, because only then is its port known. */
+  /**
+   * This balancer's name. The name and id are empty until {@link #start}, when the port is known.
+   */
   private volatile String name = "";
 
   private volatile String id = "";
@@ -75,9 +88,12 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private boolean closed;
 
   /**
-   * @param cluster for its layout and leaders only
-   * @param meta null in a cluster without that group
-   * @param environment its timer is busy for some milliseconds of each second
+   * Creates an instance.
+   *
+   * @param cluster used only to look up groups, slots and leaders
+   * @param meta the metadata group's store, or null if the cluster has no such group
+   * @param environment provides the timer, on which aggregation runs for a few milliseconds per
+   *     second
    */
   public ClusterLoad(
       KvService cluster,
@@ -118,7 +134,10 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
             .build());
   }
 
-  /** The recent refusals of all balancers, as the reader may see them. Never waits. */
+  /**
+   * Returns the commands that any balancer has recently rejected for exceeding a limit, redacted
+   * according to the reader's permissions. This method does not block.
+   */
   public List<LimitRefusal> refusals(Permissions reader) {
     List<LimitRefusal> shared =
         boards.latest().map(LoadPostReply::getRefusalsList).orElse(List.of());
@@ -139,12 +158,15 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         .isPresent();
   }
 
-  /** Of this balancer alone, in the last second. */
+  /** Returns this balancer's own operation rate during the last second. */
   public long perSecond(CallerProtocol protocol) {
     return Math.round(counter.latest(protocol));
   }
 
-  /** Takes what the nodes say of the clients that pass no balancer. */
+  /**
+   * Updates, from the nodes' status, the request rate of clients that connect to the nodes
+   * directly.
+   */
   public void learn(ClusterView view) {
     directPerSecond =
         view.nodes().stream()
@@ -154,10 +176,10 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /**
-   * Runs until it is closed.
+   * Starts posting reports until this object is closed.
    *
-   * @param ownName as in {@code host:8080}
-   * @param address that it listens on, which tells two balancers of the same name apart
+   * @param ownName this balancer's name, such as {@code host:8080}
+   * @param address the listen address, which distinguishes balancers with the same name
    */
   public void start(String ownName, String address) {
     name = ownName;
@@ -197,7 +219,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         recent.removeFirst();
       }
       recent.add(new Second(now(), totals));
-      if (!closed) { // no post may follow the last
+      if (!closed) { // no report may follow the final one
         var _ = post(LoadPost.newBuilder().setLatest(latest).setWindow(window));
       }
     }
@@ -215,7 +237,10 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return boards.post(BoardLinks.addresses(layout), post.build(), log.entries());
   }
 
-  /** Each call of the meter gives the load since the one before, and at least the last second. */
+  /**
+   * Returns a supplier of the average load since its previous call, which covers at least the last
+   * second.
+   */
   public Supplier<RecentLoad> meter() {
     AtomicLong lastNanos = new AtomicLong(now());
     return () -> since(lastNanos.getAndSet(now()));
@@ -273,9 +298,10 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /**
-   * Completes normally, within a few seconds.
+   * Reports the busiest keys, commands and users of the cluster. The future completes normally
+   * within a few seconds.
    *
-   * @param reader decides which names are shown
+   * @param reader the permissions that determine which key names are shown
    */
   public CompletableFuture<TopReport> top(Permissions reader, int rows) {
     LoadTable all = counter.window();
@@ -288,13 +314,14 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /**
-   * The slow operations of all balancers. They name keys that the caller may have no right to see.
+   * The merged slow log of all balancers. The entries are not redacted, and may contain keys that
+   * the caller is not permitted to see.
    *
-   * @param entries the newest first
+   * @param entries the entries, newest first
    */
   public record Slow(SlowSettings settings, List<SlowEntry> entries, LoadSources sources) {}
 
-  /** Completes normally, within a few seconds. */
+  /** Fetches the merged slow log. The future completes normally within a few seconds. */
   public CompletableFuture<Slow> slow() {
     return readOthers()
         .thenApply(others -> {
@@ -309,7 +336,9 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         });
   }
 
-  /** The same for one reader. */
+  /**
+   * Fetches the merged slow log as a report that is redacted according to the reader's permissions.
+   */
   public CompletableFuture<SlowReport> slow(Permissions reader, int entries) {
     return slow().thenApply(all -> new SlowReports(new KeyNames(reader, cluster)).of(all, entries));
   }

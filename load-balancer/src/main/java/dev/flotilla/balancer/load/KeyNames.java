@@ -15,7 +15,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/** Names of keys are data, so a reader gets only those that it may read. */
+/**
+ * Formats key names for load reports and the slow log. Key names are user data, so a name is shown
+ * only to readers who may read that key.
+ */
 public final class KeyNames {
   private final Permissions reader;
   private final SlotTable slots;
@@ -27,12 +30,18 @@ public final class KeyNames {
     this.groups = cluster.groups();
   }
 
-  /** A name that was cut may go on in any way. */
+  /**
+   * Returns whether the reader may see the name. A truncated name requires permission for all keys
+   * with that prefix.
+   */
   public static boolean mayRead(Permissions reader, ByteString name) {
     return isCut(name) ? reader.mayRead(KeyInterval.ofPrefix(name)) : reader.mayRead(name);
   }
 
-  /** Hides what the reader may not see. An error can quote any of the command's keys. */
+  /**
+   * Removes what the reader may not see from the record of a rejected command. The error text can
+   * quote any of the command's keys, so it requires permission for all keys.
+   */
   static LimitRefusal redact(Permissions reader, LimitRefusal refusal) {
     LimitRefusal.Builder shown = refusal.toBuilder();
     if (!refusal.getKey().isEmpty() && !mayRead(reader, refusal.getKey())) {
@@ -49,7 +58,10 @@ public final class KeyNames {
   }
 
   /**
-   * @param keyspace see {@link OperationRecord#keyspace}
+   * Returns the key as a report shows it, without its name and slot if the reader may not read it.
+   *
+   * @param keyspace the id of the etcd group that stores the key, or a constant for sharded keys;
+   *     see {@link OperationRecord#keyspace}
    */
   ShownKey show(int keyspace, ByteString name) {
     boolean hasSlot = keyspace == OperationRecord.SHARDED && !isCut(name);
@@ -67,7 +79,7 @@ public final class KeyNames {
         slot);
   }
 
-  /** For the beginning of a sentence. */
+  /** Returns a phrase that refers to the key, capitalised to begin a sentence. */
   String describe(ByteString name) {
     return mayRead(reader, name)
         ? "The key " + Refusals.printable(name)

@@ -3,7 +3,10 @@ package dev.flotilla.balancer.load;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The buckets in which operations are counted by their time. Balancers must agree on them. */
+/**
+ * The bucket bounds of the operation latency histogram. All balancers must use the same bounds,
+ * because their histograms are merged.
+ */
 public final class LatencyBuckets {
   private static final long[] BOUND_MICROS = {
     25,
@@ -26,7 +29,7 @@ public final class LatencyBuckets {
     10_000_000
   };
 
-  /** The last one has no upper bound. */
+  /** The number of buckets. The last bucket has no upper bound. */
   static final int COUNT = BOUND_MICROS.length + 1;
 
   private LatencyBuckets() {}
@@ -43,7 +46,7 @@ public final class LatencyBuckets {
     return bucket < BOUND_MICROS.length ? BOUND_MICROS[bucket] / 1e6 : Double.POSITIVE_INFINITY;
   }
 
-  /** The number of operations up to each bound, by that bound in microseconds. */
+  /** Converts per-bucket counts to cumulative counts, keyed by the upper bound in microseconds. */
   public static NavigableMap<Double, Double> cumulative(double[] operations) {
     NavigableMap<Double, Double> counts = new TreeMap<>();
     double sum = 0;

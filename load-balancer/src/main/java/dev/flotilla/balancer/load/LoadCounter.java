@@ -18,16 +18,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Counts a balancer's operations. Each thread has a tally of its own, whose lock is contended only
- * for the moment of a collection. Its memory depends neither on the keys nor on the users.
+ * Counts a balancer's operations with striped counters, which are collected once per second. Each
+ * thread normally has its own stripe, whose lock is contended only during a collection. Memory use
+ * is bounded regardless of the number of keys and users.
  */
 final class LoadCounter implements OperationListener {
   private static final CallerProtocol[] PROTOCOLS = CallerProtocol.values();
 
-  /** More threads share them. Virtual threads end few operations, and all use the first. */
+  /**
+   * The number of stripes, which are shared if there are more threads. Virtual threads record few
+   * operations, and all use stripe 0.
+   */
   private static final int TALLIES = 32;
 
-  /** Of each second, so many rows of a kind are kept by each measure. */
+  /** The number of top rows to keep per second, for each kind of row and each ranking measure. */
   private static final int ROWS = 64;
 
   private static final List<LoadKind> UNBOUNDED =
@@ -65,7 +69,10 @@ final class LoadCounter implements OperationListener {
   private OperationSamples spare;
   private long collectedNanos;
 
-  /** Read without the lock, which a collection holds for milliseconds. */
+  /**
+   * The latest rate of each protocol. Readers avoid the lock, which a collection holds for
+   * milliseconds.
+   */
   private volatile Map<String, Double> latestByProtocol = Map.of();
 
   LoadCounter(RandomGenerator random, long nowNanos) {
@@ -92,7 +99,9 @@ final class LoadCounter implements OperationListener {
     }
   }
 
-  /** Ends a second, and returns its rates. */
+  /**
+   * Drains the stripes to end the current one-second interval, and returns that interval's rates.
+   */
   synchronized LoadTable collect(SlotTable slots, long nowNanos) {
     ProtocolCounts[] counts = newCounts();
     LoadTable sums = new LoadTable();
@@ -149,14 +158,14 @@ final class LoadCounter implements OperationListener {
     return rates;
   }
 
-  /** Since the start, up to the last collection. */
+  /** Returns a protocol's cumulative counts from startup to the last collection. */
   synchronized ProtocolCounts total(CallerProtocol protocol) {
     ProtocolCounts copy = new ProtocolCounts();
     copy.add(totals[protocol.ordinal()]);
     return copy;
   }
 
-  /** The same for the keys of a group. */
+  /** Returns the cumulative counts for a group's keys from startup to the last collection. */
   synchronized Sums total(int group) {
     Sums copy = new Sums();
     copy.add(groupTotals.getOrDefault(group, new Sums()), 1);

@@ -21,7 +21,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The metrics of this balancer's own operations. They are up to a second old. */
+/**
+ * Exports the Prometheus metrics of this balancer's own operations. The values are up to one second
+ * old.
+ */
 public final class LoadMetrics {
   private static final String PREFIX = "flotilla_balancer_";
 
@@ -35,7 +38,10 @@ public final class LoadMetrics {
     this.registry = registry;
   }
 
-  /** Each scrape reads the counts, so an operation pays for no meter. */
+  /**
+   * Registers callback metrics. Each scrape reads the existing counters, so the metrics add no cost
+   * to an operation.
+   */
   public static void register(
       ClusterLoad load, Supplier<Layout> layout, PrometheusRegistry registry) {
     LoadMetrics metrics = new LoadMetrics(load.counter, layout, registry);

@@ -1,8 +1,11 @@
 package dev.flotilla.balancer.load;
 
-/** Hears of each operation that ends. */
+/** A listener that is notified whenever a client's operation finishes. */
 @FunctionalInterface
 public interface OperationListener {
-  /** Called on the hottest path and on many threads. It must not wait, throw or keep the record. */
+  /**
+   * Receives a finished operation. This method is called on the hot path from many threads, and
+   * must not block, throw or retain the record.
+   */
   void ended(OperationRecord operation);
 }

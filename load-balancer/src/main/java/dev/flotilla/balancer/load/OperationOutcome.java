@@ -2,13 +2,16 @@ package dev.flotilla.balancer.load;
 
 import java.util.Locale;
 
-/** How an operation has ended, and whose doing that was. */
+/**
+ * The outcome of an operation in the load statistics, which distinguishes client errors from
+ * cluster failures.
+ */
 public enum OperationOutcome {
-  /** Also when a key is absent, or a condition does not hold. */
+  /** The operation was served, even if the key was absent or a condition did not hold. */
   OK,
-  /** It was invalid, not allowed, or beyond a limit of its caller. */
+  /** The operation was invalid, was not permitted, or exceeded one of its caller's limits. */
   REJECTED,
-  /** The cluster could not serve it. */
+  /** The cluster could not serve the operation. */
   FAILED;
 
   private final String text = name().toLowerCase(Locale.ROOT);

@@ -4,87 +4,119 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation that has ended. It is a view of what its protocol holds anyway, so it costs no copy,
- * and is valid only during {@link OperationListener#ended}. It gives no value away.
+ * A finished client operation, as reported to the load statistics, the slow log and tracing. The
+ * record is a zero-copy view of the protocol's own request object, and is valid only during {@link
+ * OperationListener#ended}. It exposes keys but never values.
  */
 public interface OperationRecord {
-  /** The {@link #keyspace} of keys that are spread over the groups by their slots. */
+  /** The {@link #keyspace} value for keys that are distributed over the groups by hash slot. */
   int SHARDED = 0;
 
-  /** The same for the beginning of a range of such keys, which has no slot. */
+  /**
+   * The {@link #keyspace} value for a range of sharded keys. The reported key is the range's start,
+   * and has no slot.
+   */
   int SHARDED_RANGE = -1;
 
   CallerProtocol protocol();
 
-  /** From a fixed set of names, such as {@code get} or {@code client|list}. */
+  /**
+   * Returns the command's name, which comes from a fixed set, such as {@code get} or {@code
+   * client|list}.
+   */
   String command();
 
   boolean writes();
 
-  /** Null if the caller has not logged in. */
+  /** Returns the caller's user name, or null if the caller is not authenticated. */
   @Nullable String user();
 
-  /** The caller's, without a port. */
+  /** Returns the caller's IP address, without a port. */
   String address();
 
-  /** The address with its port, if the protocol has lasting connections. */
+  /**
+   * Returns the caller's address, including the port if the protocol has long-lived connections.
+   */
   default String connection() {
     return address();
   }
 
-  /** What the caller has named its connection; empty = nothing. */
+  /** Returns the name that the client has given its connection, or an empty string. */
   default String connectionName() {
     return "";
   }
 
-  /** The number of words of a Redis command, with its name; 0 in other protocols. */
+  /**
+   * Returns the number of arguments of a Redis command, including its name, or 0 for other
+   * protocols.
+   */
   default int arguments() {
     return 0;
   }
 
-  /** The digest of its script, or the name of its function; null = it runs none. */
+  /**
+   * Returns the digest of the script or the name of the function that the operation runs, or null
+   * if there is none.
+   */
   default @Nullable String script() {
     return null;
   }
 
-  /** The id of the group whose ordered keys it uses, or one of the constants. */
+  /**
+   * Returns where the keys are stored: the id of an etcd group, {@link #SHARDED} or {@link
+   * #SHARDED_RANGE}.
+   */
   int keyspace();
 
   int keyCount();
 
-  /** The stored name of a key is {@link #keyPrefix} and then this. */
+  /**
+   * Returns a key as the client sent it. The stored key is {@link #keyPrefix} followed by this
+   * value.
+   */
   ByteString key(int index);
 
   default ByteString keyPrefix() {
     return ByteString.EMPTY;
   }
 
-  /** Whether its keys have been counted with earlier operations, as those of an EXEC have. */
+  /**
+   * Returns whether the keys were already counted for earlier operations, as an EXEC's keys are for
+   * its queued commands.
+   */
   default boolean repeatsKeys() {
     return false;
   }
 
-  /** About the size of the request. */
+  /** Returns the approximate size of the request. */
   long receivedBytes();
 
-  /** About the size of the answer. */
+  /** Returns the approximate size of the response. */
   long sentBytes();
 
   OperationOutcome outcome();
 
-  /** The code of its error, such as {@code NO_LEADER}; empty if it is OK. */
+  /**
+   * Returns the error code, such as {@code NO_LEADER}, or an empty string if the operation
+   * succeeded.
+   */
   String error();
 
-  /** On the clock of {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} at which the operation finished. */
   long endNanos();
 
-  /** How long it took, without the wait of a blocking command. */
+  /**
+   * Returns the operation's duration, excluding the time for which a blocking command was blocked.
+   */
   long nanos();
 
-  /** Where that time went. This allocates. */
+  /** Returns the duration broken down by phase. This method allocates. */
   TimeSpent timeSpent();
 
-  /** What its protocol has attached to the request, such as a trace; null = nothing. */
+  /**
+   * Returns the object that the protocol has attached to the request, such as a trace context, or
+   * null.
+   */
   default @Nullable Object context() {
     return null;
   }

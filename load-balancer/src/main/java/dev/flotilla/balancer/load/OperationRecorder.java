@@ -2,9 +2,12 @@ package dev.flotilla.balancer.load;
 
 import java.util.Arrays;
 
-/** Passes the operations of one balancer to those who count them. Thread-safe. */
+/**
+ * Dispatches a balancer's finished operations to listeners, such as the load statistics and
+ * tracing. Thread-safe.
+ */
 public final class OperationRecorder {
-  /** Turned off only to measure what recording costs. */
+  /** Whether operations are recorded. Recording is disabled only to measure its overhead. */
   public static final boolean ON = !"off".equals(System.getProperty("flotilla.recording"));
 
   private volatile OperationListener[] listeners = {};

@@ -15,23 +15,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A random sample of one second's operations, each key of which is drawn on its own. It holds all
- * of them until it is full, and then halves itself as often as needed. Large and slow operations
- * are likelier to stay, and each counts for as many as it stands for, so no sum is biased.
+ * A bounded, weighted random sample of one second's operations, in which each key of an operation
+ * is drawn independently. Every operation is kept until the sample is full, and the sampling rate
+ * is then halved as often as needed. Large and slow operations are more likely to be kept. Each
+ * sample is weighted by the inverse of its probability (a Horvitz-Thompson estimator), so all sums
+ * are unbiased.
  *
- * <p>Once it has been full it allocates nothing, and most operations cost one random number. Not
- * thread-safe.
+ * <p>Once the sample has reached its capacity, it no longer allocates, and most operations cost
+ * only one random number. Not thread-safe.
  */
 final class OperationSamples {
   static final int CAPACITY = 8_192;
 
-  /** Of the names that it refers to. */
+  /** The maximum total size of the keys that the samples retain. */
   private static final int MAX_HELD_BYTES = 2 << 20;
 
-  /** No longer name has a slot. */
+  /** The size above which a sampled key is truncated, so that its true slot is no longer known. */
   private static final int MAX_KEY_BYTES = 8 << 10;
 
-  /** A slot with a smaller share of its group is far from hot, and gets no row. */
+  /**
+   * The share of its group's operations below which a slot is not reported, because it cannot be
+   * hot.
+   */
   private static final double MIN_SLOT_SHARE = 0.01;
 
   private static final class Sample {
@@ -45,7 +50,7 @@ final class OperationSamples {
     OperationOutcome outcome = OperationOutcome.OK;
     boolean writes;
 
-    /** The number of samples that share the operation. */
+    /** The number of keys among which the operation's bytes and time are divided. */
     int keys;
 
     long bytes;
@@ -60,13 +65,16 @@ final class OperationSamples {
     }
   }
 
-  /** The first {@link #size} are in use, and the others wait to be used again. */
+  /** The pool of samples. The first {@link #size} are in use, and the others are kept for reuse. */
   private final List<Sample> samples = new ArrayList<>();
 
   private int size;
   private long heldBytes;
 
-  /** A power of two. An operation is kept with the probability of its importance over this. */
+  /**
+   * The inverse of the sampling rate, a power of two. An operation is kept with probability {@code
+   * importance / stride}.
+   */
   private long stride = 1;
 
   private long randomBits;
@@ -75,7 +83,7 @@ final class OperationSamples {
     this.randomBits = seed | 1;
   }
 
-  /** Marsaglia's xorshift. */
+  /** Returns a non-negative random number from Marsaglia's xorshift generator. */
   private long random() {
     randomBits ^= randomBits << 13;
     randomBits ^= randomBits >>> 7;
@@ -127,7 +135,7 @@ final class OperationSamples {
     int kept = 0;
     for (int i = 0; i < size; i++) {
       Sample sample = samples.get(i);
-      // The new probability over the old one.
+      // Keeps the sample with the ratio of its new probability to its old one.
       if ((random() & (2 * stride - 1)) < Math.max(stride, sample.importance)) {
         Collections.swap(samples, i, kept++);
       } else {
@@ -139,12 +147,15 @@ final class OperationSamples {
     stride *= 2;
   }
 
-  /** Expects as many operations as the second before has had, which spares most halvings. */
+  /** Sets the initial sampling rate for the previous second's load, which avoids most halvings. */
   void follow(OperationSamples before) {
     stride = Math.max(1, Long.highestOneBit(2 * before.stride * before.size / CAPACITY));
   }
 
-  /** Adds its keys, slots, groups, scripts and users to the table, and empties itself. */
+  /**
+   * Adds the estimated totals per key, slot, group, script and user to the table, and clears this
+   * sample.
+   */
   void moveTo(LoadTable table, SlotTable slots) {
     Map<Subject, KeySums> keys = HashMap.newHashMap(size);
     Map<String, Sums> users = new HashMap<>();
@@ -194,12 +205,15 @@ final class OperationSamples {
   private static final class KeySums {
     final Sums sums = new Sums();
 
-    /** -1 = it has none. */
+    /** The key's slot, or -1 if it has none. */
     final int slot;
 
     boolean isSeen;
 
-    /** A key that was drawn once may have been used once, and must not look busy. */
+    /**
+     * Whether the key was sampled more than once or with certainty. Otherwise it may have been used
+     * only once, and its weight would make it appear hot.
+     */
     boolean isCertain;
 
     KeySums(Subject key) {
@@ -208,7 +222,10 @@ final class OperationSamples {
   }
 
   /**
-   * @param share of the operation's bytes and time, which its keys have in equal parts
+   * Adds a weighted sample to the sums.
+   *
+   * @param share the weight for the operation's bytes and time, which are divided equally among its
+   *     keys
    */
   private static void add(Sums sums, Sample sample, double calls, double share) {
     sums.calls += calls;

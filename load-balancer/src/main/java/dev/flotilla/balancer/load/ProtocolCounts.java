@@ -12,16 +12,16 @@ import java.util.Map;
 final class ProtocolCounts {
   private static final int OUTCOMES = OperationOutcome.values().length;
 
-  /** Of one command. */
+  /** The counters of one command. */
   private static final class Counts {
-    /** By outcome, first the reads and then the writes. */
+    /** The calls by outcome, with the reads in the first half and the writes in the second. */
     final long[] calls = new long[2 * OUTCOMES];
 
     long bytes;
     long nanos;
   }
 
-  /** Commands come from a fixed set, so this stays small. */
+  /** The counters by command name. Names come from a fixed set, so the map stays small. */
   private final Map<String, Counts> commands = new HashMap<>();
 
   final long[] latencies = new long[LatencyBuckets.COUNT];
@@ -63,7 +63,9 @@ final class ProtocolCounts {
     sentBytes += other.sentBytes;
   }
 
-  /** It keeps its rows, so that counting allocates none. */
+  /**
+   * Resets all counters. The map's entries are kept, so that counting does not allocate them again.
+   */
   void clear() {
     for (Counts counts : commands.values()) {
       Arrays.fill(counts.calls, 0);

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The totals of all balancers over a few seconds, for the overview. Rates are per second.
+ * The combined load of all balancers over the last few seconds, for the dashboard. Rates are per
+ * second.
  *
- * @param byGroup by its id
- * @param latencies see {@link LatencyBuckets}
- * @param direct requests of clients that go straight to the nodes
+ * @param byGroup the rates by group id
+ * @param latencies the operation rate in each of the {@link LatencyBuckets}
+ * @param direct the request rate of clients that connect to the nodes directly
+ * @param sources the balancers that are included, and those that are missing
  */
 public record RecentLoad(
     Rates total,

@@ -16,14 +16,17 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The slow operations of one balancer. It keeps names of keys, and no value. Thread-safe. */
+/**
+ * One balancer's log of slow operations, which stores key names but never values. The cause of an
+ * entry is the phase ({@link TimePart}) in which the operation spent the most time. Thread-safe.
+ */
 final class SlowLog implements OperationListener {
   static final SlowSettings DEFAULTS =
       SlowSettings.newBuilder().setSlowerThanMicros(100_000).setMaxEntries(128).build();
 
   /**
-   * One slow script delays thousands of commands behind it. They must not push it out of the log,
-   * nor cost much while the balancer is in trouble.
+   * Limits the rate of new entries. One slow script can delay thousands of commands, whose entries
+   * must neither evict the script's entry nor add much work to an overloaded balancer.
    */
   static final int MAX_PER_CAUSE_AND_SECOND = 32;
 
@@ -45,7 +48,9 @@ final class SlowLog implements OperationListener {
   private SlowSettings settings = DEFAULTS;
   private long lastId;
 
-  /** The entries, the oldest first, and the settings under which they were kept. */
+  /**
+   * A snapshot of the entries, oldest first, and of the settings under which they were recorded.
+   */
   record Content(SlowSettings settings, List<SlowEntry> entries) {}
 
   SlowLog(Supplier<String> balancer, InstantSource clock) {
@@ -69,7 +74,10 @@ final class SlowLog implements OperationListener {
     return new Content(settings, entries.oldestFirst());
   }
 
-  /** Since the start, also those that were not kept. */
+  /**
+   * Returns the number of slow operations with this cause since startup, including those that were
+   * not logged.
+   */
   long total(TimePart cause) {
     return totals[cause.ordinal()].sum();
   }
@@ -86,7 +94,7 @@ final class SlowLog implements OperationListener {
       TimeSpent spent = operation.timeSpent();
       int cause = spent.largest().ordinal();
       totals[cause].increment();
-      // The limit 0 asks for every command.
+      // A threshold of 0 requests every command, so pipelined commands are not deduplicated.
       if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND
           && (limitNanos == 0 || !pipelines.repeats(operation, spent.largest()))) {
         keptThisSecond.incrementAndGet(cause);

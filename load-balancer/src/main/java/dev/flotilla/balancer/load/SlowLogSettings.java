@@ -15,7 +15,10 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of the slow log, which all balancers share through {@code meta}. Thread-safe. */
+/**
+ * The settings of the slow log, which all balancers share through the metadata group ({@code
+ * meta}). Thread-safe.
+ */
 public final class SlowLogSettings implements AutoCloseable {
   private static final String KEY = StateKeys.SLOW_LOG;
 
@@ -27,11 +30,15 @@ public final class SlowLogSettings implements AutoCloseable {
   private final IntSupplier level;
   private final @Nullable MetaFollower follower;
 
-  /** Of the settings that the log has. Guarded by this. */
+  /** The revision of the settings that were last applied to the log. Guarded by this. */
   private long revision;
 
   /**
-   * @param meta null in a cluster without that group, where each balancer has its own settings
+   * Starts watching the shared settings.
+   *
+   * @param meta the metadata group's store, or null if the cluster has no such group, in which case
+   *     each balancer has its own settings
+   * @param level supplies the feature level, the cluster-wide version that enables new formats
    */
   SlowLogSettings(SlowLog log, @Nullable MetaStore meta, IntSupplier level) {
     this.log = log;
@@ -44,7 +51,7 @@ public final class SlowLogSettings implements AutoCloseable {
     return log.settings();
   }
 
-  /** For the audit log. */
+  /** Describes the settings for the audit log. */
   public static String describe(SlowSettings settings) {
     return "slower than %d microseconds, %d entries"
         .formatted(settings.getSlowerThanMicros(), settings.getMaxEntries());
@@ -72,12 +79,18 @@ public final class SlowLogSettings implements AutoCloseable {
     }
   }
 
-  /** Empties the logs of all balancers. Fails like {@link #change}. */
+  /**
+   * Clears the slow logs of all balancers, by incrementing the reset counter ({@code generation})
+   * in the settings. The future fails as described for {@link #change}.
+   */
   public CompletableFuture<SlowSettings> reset() {
     return change(settings -> settings.setGeneration(settings.getGeneration() + 1));
   }
 
-  /** Fails with a {@link MetaException}, or below level 6 with a {@link RefusedChange}. */
+  /**
+   * Changes the settings. The future fails with a {@link MetaException} if they cannot be stored,
+   * or with a {@link RefusedChange} below the feature level of release 0.5.
+   */
   public CompletableFuture<SlowSettings> change(Consumer<SlowSettings.Builder> change) {
     if (meta == null) {
       return CompletableFuture.completedFuture(changeOwn(change));

@@ -7,26 +7,35 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of a pipeline wait together, so if one is slow, thousands are. One a second tells
- * the slow log enough. Thread-safe.
+ * Deduplicates the slow log entries of pipelined commands. The commands of a pipeline wait
+ * together, so thousands can be slow for the same reason. Only one of them is logged per second.
+ * Thread-safe.
  */
 final class SlowPipelines {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_BURSTS = 1_024;
 
-  /** A script shares its time with the commands beside it, which must not hide it. */
+  /**
+   * The key by which operations are deduplicated. It includes the command and script, so that a
+   * slow script is not suppressed by the commands that were delayed with it.
+   */
   private record Kind(String connection, String command, @Nullable String script, TimePart cause) {}
 
-  /** When the last operation ended that got an entry, and the last one at all. */
+  /**
+   * A series of overlapping slow operations.
+   *
+   * @param keptNanos the end time of the last operation that was logged
+   * @param lastNanos the end time of the last operation
+   */
   private record Burst(long keptNanos, long lastNanos) {}
 
   private final SequencedMap<Kind, Burst> bursts = new LinkedHashMap<>();
 
-  /** Takes note of a slow operation, and tells whether a recent entry stands for it already. */
+  /** Records a slow operation, and returns whether a recent entry already represents it. */
   boolean repeats(OperationRecord operation, TimePart cause) {
     String connection = operation.connection();
     if (connection.equals(operation.address())) {
-      return false; // without a port, it may be many callers
+      return false; // an address without a port may cover many connections
     }
     Kind kind = new Kind(connection, operation.command(), operation.script(), cause);
     return repeats(kind, operation.endNanos() - operation.nanos(), operation.endNanos());

@@ -14,7 +14,10 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Explains slow operations to one reader. */
+/**
+ * Builds the slow log report for one user, with key names redacted by that user's permissions. The
+ * cause of an entry is the phase ({@link TimePart}) in which the operation spent the most time.
+ */
 record SlowReports(KeyNames names) {
 
   SlowReport of(ClusterLoad.Slow slow, int limit) {

@@ -7,11 +7,11 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * Where an operation's time went.
+ * The latency breakdown of an operation by phase ({@link TimePart}).
  *
- * @param nanos only the parts that took time, in the order of their constants
- * @param restarts how often it began again
- * @param group that it has last waited for; 0 = none
+ * @param nanos the duration of each phase that took any time, in enum order
+ * @param restarts the number of times that the operation was restarted
+ * @param group the id of the group that the operation last waited for, or 0 if there is none
  */
 public record TimeSpent(Map<TimePart, Long> nanos, int restarts, int group) {
   private static final TimePart[] PARTS = TimePart.values();
@@ -21,8 +21,9 @@ public record TimeSpent(Map<TimePart, Long> nanos, int restarts, int group) {
   }
 
   /**
-   * The parts add up to the whole. Before its timer began, the operation was queued. One that was
-   * shorter than the timer of its batch gets its share of each part.
+   * Creates a breakdown whose phases add up to {@code wholeNanos}. Time before the timer started
+   * counts as queueing. If the operation was shorter than its batch's shared timer, all phases are
+   * scaled down proportionally.
    */
   public static TimeSpent of(PartTimer timer, long wholeNanos, long endNanos) {
     long[] measured = timer.nanosUntil(endNanos);

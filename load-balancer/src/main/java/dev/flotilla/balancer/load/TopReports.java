@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Ranks the load for one reader, and says what stands out. */
+/**
+ * Builds the report of the busiest keys, commands, scripts and users, with key names redacted for
+ * one reader. The report includes findings, which are sentences about anomalies such as hot keys.
+ */
 final class TopReports {
   private static final double HOT_SHARE = 0.1;
   private static final double HOT_CALLS = 100;
@@ -22,7 +25,7 @@ final class TopReports {
   private static final double LARGE_BYTES = 64 << 10;
   private static final double SLOW_NANOS = 50e6;
 
-  /** Of the findings of each kind. */
+  /** The maximum number of findings of each kind. */
   private static final int MAX_FINDINGS = 3;
 
   private final LoadTable table;
@@ -31,7 +34,9 @@ final class TopReports {
   private final int rows;
 
   /**
-   * @param table per second
+   * Creates a builder for one report.
+   *
+   * @param table the load, as rates per second
    */
   TopReports(LoadTable table, KeyNames names, int rows) {
     this.table = table;
@@ -121,7 +126,10 @@ final class TopReports {
                 Math.min(100, 100 * row.getValue().bytes / total.bytes)));
   }
 
-  /** While everything is slow, nothing in particular is the cause. */
+  /**
+   * Returns whether a row's mean latency is high, both absolutely and relative to the other
+   * operations. If everything is slow, no single row is reported.
+   */
   private boolean isSlow(Sums sums) {
     double mean = sums.nanos / sums.calls;
     double otherCalls = total.calls - sums.calls;
@@ -134,7 +142,10 @@ final class TopReports {
         .map(row -> slowText("The script " + row.getKey().text(), row.getValue()));
   }
 
-  /** Among many keys, some have had a slow call by chance. */
+  /**
+   * Returns findings for slow keys. A key must account for a significant share of the total time,
+   * because among many keys some have a slow call by chance.
+   */
   private Stream<String> slowKeys() {
     return ranked(
             LoadKind.LOAD_KIND_KEY,

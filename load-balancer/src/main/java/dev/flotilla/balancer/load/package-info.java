@@ -1,7 +1,7 @@
 /**
- * What callers ask of the cluster. Each operation of each protocol ends in one {@link
- * dev.flotilla.balancer.load.OperationRecord}, as its caller sent it: before commands are merged,
- * and however often it was tried.
+ * Workload statistics: operation rates, hot keys and the slow log. Each operation of each protocol
+ * produces exactly one {@link dev.flotilla.balancer.load.OperationRecord}. The record describes the
+ * operation as its caller sent it, regardless of batching and retries.
  */
 @NullMarked
 package dev.flotilla.balancer.load;

@@ -33,7 +33,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Users and roles: {@code GET /api/access} lists them, {@code POST} changes one. */
+/**
+ * Manages users and roles. {@code GET /api/access} lists them, and {@code POST /api/access} applies
+ * one change. A role's {@code level} is its privilege.
+ */
 @RestController
 public final class AccessController {
   private static final Set<String> FIELDS =
@@ -110,7 +113,9 @@ public final class AccessController {
   }
 
   /**
-   * Until the upgrade is finalized, a balancer of release 0.5 may run, which ignores the denial.
+   * Requires the feature level (the cluster-wide version) of release 0.6. Until that upgrade is
+   * finalized, balancers of release 0.5 may still run, and they would ignore a role's ban on mass
+   * deletion.
    */
   private void requireDenialLevel() {
     if (service.layout().level() < Levels.V0_6) {
@@ -158,7 +163,10 @@ public final class AccessController {
   }
 
   /**
-   * @param token the newly issued token, returned only in this response; null = none
+   * Applies a change and writes it to the audit log.
+   *
+   * @param token the newly issued token, which is revealed only in this response, or null if there
+   *     is none
    */
   private CompletableFuture<ObjectNode> change(
       WebRequest request, String text, UnaryOperator<AccessTable> change, @Nullable String token) {
@@ -190,7 +198,7 @@ public final class AccessController {
     };
   }
 
-  // ---- answers ----
+  // ---- queries ----
 
   private ObjectNode test(String name, String key) {
     AccessRules rules = access.rules();
@@ -246,7 +254,10 @@ public final class AccessController {
     return json;
   }
 
-  /** As in {@code app/*}, {@code leader} for one key, or {@code [a, c)}. */
+  /**
+   * Formats a grant's keys: {@code app/*} for a prefix, {@code leader} for a single key, or {@code
+   * [a, c)} for a range.
+   */
   private static String keys(KeyGrant grant) {
     ByteString start =
         grant.getKey().equals(KeyInterval.UNBOUNDED) ? ByteString.EMPTY : grant.getKey();

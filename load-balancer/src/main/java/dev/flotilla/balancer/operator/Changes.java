@@ -10,7 +10,10 @@ import dev.flotilla.control.operations.RefusedChange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Checks that precede an operator's changes, and the wait for their outcome. */
+/**
+ * Helpers for the controllers that change the cluster: precondition checks, and waiting for a
+ * change while mapping its failures to HTTP errors.
+ */
 final class Changes {
   private Changes() {}
 

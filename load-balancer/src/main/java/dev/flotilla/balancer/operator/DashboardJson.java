@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The dashboard's data as JSON without line breaks, as server-sent events require. */
+/**
+ * Serializes the cluster's status for the dashboard. The JSON has no line breaks, as server-sent
+ * events require.
+ */
 record DashboardJson(KvService service, OperatorServices operator) {
 
   byte[] of(Snapshot snapshot, Permissions reader) {
@@ -50,7 +53,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.callers().sources())));
-    // Refusals name keys, so they are not in the snapshot that all readers share.
+    // Records of rejected commands contain key names, so they are redacted per reader and are not
+    // part of the shared snapshot.
     var refusals = operator.load().refusals(reader);
     Diagnosis diagnosis =
         refusals.isEmpty()
@@ -62,7 +66,10 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return JsonBody.bytes(json);
   }
 
-  /** Adds what {@code meta} records of a group, if that is known. */
+  /**
+   * Adds the group's state and target slot count as recorded in the metadata group, if they are
+   * known.
+   */
   static ObjectNode addWanted(ObjectNode json, ClusterView cluster, ClusterView.Group group) {
     cluster
         .wanted(group)
@@ -71,7 +78,10 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return json;
   }
 
-  /** Adds the progress of changes and the spare nodes, if they are known. */
+  /**
+   * Adds the progress of topology changes, the spare nodes, and the sites with their round-trip
+   * times, if they are known.
+   */
   static void addProgress(ObjectNode json, ClusterView cluster) {
     Overview overview = cluster.overview();
     if (overview != null) {
@@ -183,7 +193,10 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return withLatency(json, traffic.latency());
   }
 
-  /** The operations of all balancers, as their callers have sent them. */
+  /**
+   * Returns the rates and latencies of client operations at all balancers, counted before any
+   * batching.
+   */
   private static ObjectNode load(Traffic traffic) {
     ObjectNode json = operations(traffic.callers().total());
     json.put("direct", rounded(traffic.callers().direct(), 10));
@@ -224,6 +237,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
   }
 
   /**
+   * Rounds to a fixed number of decimal places.
+   *
    * @param unit 10 for one decimal place, 100 for two
    */
   private static double rounded(double value, double unit) {

@@ -22,7 +22,11 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The elements of a Redis collection, in pages for the dashboard. Each read passes the gate. */
+/**
+ * Serves the elements of a Redis collection page by page, for the dashboard. A collection is stored
+ * as a root record and parts (sub-records, such as the pages of its B+tree). Each read passes
+ * admission control.
+ */
 @RestController
 public final class ElementsController {
   private static final int SHOWN_BYTES = 1 << 10;
@@ -59,7 +63,10 @@ public final class ElementsController {
     }
   }
 
-  /** After an answer that is too large, the reader asks for fewer parts. */
+  /**
+   * Reads parts of the collection. A TOO_LARGE failure is returned instead of thrown, so that the
+   * collection reader can retry with fewer parts.
+   */
   private KvAnswer readParts(WebRequest request, KvRequest parts) {
     KvAnswer answer = execute(request, parts);
     if (cause(answer) instanceof KvAnswer.Failed failed && failed.code() != FailureCode.TOO_LARGE) {

@@ -21,20 +21,22 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Server-sent events for the dashboard (WHATWG HTML, section 9.2). {@code past} comes first, with
- * the last minutes; {@code cluster} carries a snapshot, {@code feed} one event. A slow reader
- * misses snapshots; the server's write timeout disconnects one that stops reading.
+ * Streams the cluster's status to the dashboard as server-sent events (WHATWG HTML, section 9.2).
+ * The first event, {@code past}, carries the recent history. After that, each {@code cluster} event
+ * carries a status snapshot, and each {@code feed} event one entry of the cluster's event log. A
+ * slow client skips snapshots, and the server's write timeout disconnects a client that stops
+ * reading.
  */
 @RestController
 public final class EventsController {
-  /** Pause before the browser reconnects. */
+  /** The delay before the browser reconnects. */
   private static final int RETRY_MILLIS = 1_000;
 
   private final Gate gate;
   private final ClusterWatch watch;
   private final DashboardJson json;
 
-  /** For waiting on the watch. */
+  /** The scheduler on which streams block while they wait for updates. */
   private final Scheduler blocking;
 
   EventsController(KvService service, Gate gate, OperatorServices operator, Executor threads) {
@@ -72,7 +74,10 @@ public final class EventsController {
     return out.toByteArray();
   }
 
-  /** Ends when the watch closes or the caller loses permission. */
+  /**
+   * Returns the stream of updates, which ends when the subscription is closed or the caller loses
+   * permission.
+   */
   private Flux<byte[]> updates(ClusterWatch.Watcher watcher, Caller caller) {
     return Flux.generate(sink -> {
       try {
@@ -106,7 +111,10 @@ public final class EventsController {
     out.writeBytes(utf8("\n\n"));
   }
 
-  /** The last event a reconnecting browser has received; 0 = none. */
+  /**
+   * Returns the id of the last event that a reconnecting browser has received, or 0 if there is
+   * none.
+   */
   private static long lastItem(WebRequest request) {
     String seen = request.header("Last-Event-ID");
     return seen != null && seen.matches("[0-9]{1,18}") ? Long.parseLong(seen) : 0;

@@ -10,8 +10,9 @@ import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The fields of a small JSON object, read without conversions: {@code "2"} and {@code 2.5} are no
- * weights. A null counts as absent. Every method throws {@link HttpProblem} 400.
+ * Reads the fields of a small JSON object without type coercion, so neither {@code "2"} nor {@code
+ * 2.5} is accepted as an integer. A null field counts as absent. Every method throws an {@link
+ * HttpProblem} with status 400 for invalid input.
  */
 final class JsonFields {
   private final JsonNode object;
@@ -57,7 +58,10 @@ final class JsonFields {
         : List.of();
   }
 
-  /** All fields as text, for settings that are checked as an operator would write them. */
+  /**
+   * Returns all fields as strings, for settings that are parsed from the text that an operator
+   * would type.
+   */
   Map<String, String> scalars() {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String name : object.propertyNames()) {

@@ -26,7 +26,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Keys, leases and locks of the etcd keyspaces, in pages for the dashboard. */
+/**
+ * Serves the keys, leases and locks of an etcd keyspace (the keys that one group serves over the
+ * etcd API) page by page, for the dashboard.
+ */
 @RestController
 public final class KeyspaceController {
   private static final int DEFAULT_LIMIT = 25;
@@ -106,7 +109,7 @@ public final class KeyspaceController {
       String field,
       Function<KeyspaceBrowser, Page<T, ?>> read,
       BiConsumer<T, ObjectNode> describe) {
-    // Never meta, which has the hashes of tokens and passwords.
+    // Excludes the metadata group, which stores the hashes of tokens and passwords.
     List<GroupView> groups =
         service.groups().stream()
             .filter(group -> group.kind() == GroupKind.MVCC && !group.isMeta())
@@ -136,7 +139,7 @@ public final class KeyspaceController {
         });
   }
 
-  /** As etcdctl shows it. */
+  /** Formats a lease id as etcdctl does. */
   private static String id(long lease) {
     return "%016x".formatted(lease);
   }

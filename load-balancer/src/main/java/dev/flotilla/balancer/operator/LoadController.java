@@ -26,7 +26,10 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The busiest keys, commands and users, and the slow log. */
+/**
+ * Serves the report of the busiest keys, commands and users ({@code /api/top}), and the slow log
+ * with its settings ({@code /api/slow}).
+ */
 @RestController
 public final class LoadController {
   private static final int USUAL_ROWS = 10;

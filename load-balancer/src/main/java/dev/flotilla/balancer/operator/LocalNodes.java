@@ -32,7 +32,7 @@ public interface LocalNodes {
     }
   }
 
-  /** The action is not possible now; the message is one sentence. */
+  /** Thrown if an action is not currently possible. The message is a single sentence. */
   final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -22,8 +22,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Login for the dashboard. The token is stored in an HttpOnly, SameSite cookie, so it never appears
- * in a URL or a page.
+ * Handles the dashboard's login and logout. The token is stored in an HttpOnly, SameSite cookie, so
+ * it never appears in a URL or a page.
  */
 @RestController
 @RequestMapping("/api/log-in")
@@ -34,7 +34,9 @@ public final class LogInController {
     this.gate = gate;
   }
 
-  /** The current user, which is null when authentication is disabled, and its rights. */
+  /**
+   * Returns the current user and its permissions. The user is null if authentication is disabled.
+   */
   @GetMapping
   ObjectNode currentUser(WebRequest request) {
     Principal principal = request.caller().principal();
@@ -66,7 +68,7 @@ public final class LogInController {
             .strip();
     CompletableFuture<Void> keys = gate.access().awaitKeys(token);
     if (keys != null) {
-      keys.join(); // has a timeout of its own
+      keys.join(); // fetching the JWT signing keys has its own timeout
     }
     // Other characters, such as a semicolon, would end the cookie's value.
     boolean known =

@@ -12,9 +12,16 @@ import java.util.List;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The dashboard's data on the nodes' health, the planner's steps and the backups. */
+/**
+ * Serializes the dashboard's data on node health, backups and the pending steps of the planner (the
+ * component that decides where replicas and leaders are placed). The planner is available from the
+ * feature level (the cluster-wide version) of release 0.3.
+ */
 final class MaintenanceJson {
-  /** They are sent every second, and the most urgent come first. */
+  /**
+   * The maximum number of planner steps to include, since this data is sent every second. The most
+   * urgent steps come first.
+   */
   private static final int MAX_STEPS = 20;
 
   private MaintenanceJson() {}
@@ -54,6 +61,7 @@ final class MaintenanceJson {
               .orElse(health);
       json.put("health", shown.state()).put("score", shown.score()).put("reason", shown.reason());
     }
+    // "orders" lists the node's administrative states, such as being restarted.
     ArrayNode orders = json.putArray("orders");
     if (!node.state().equals("active")) {
       orders.add(node.state());

@@ -15,11 +15,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether any node of the cluster answers now. Anybody may ask, so callers share one
- * question, and all nodes are asked only when the one that answered last is silent. Thread-safe.
+ * Checks whether any node of the cluster is currently reachable, for a health probe. The probe
+ * needs no authentication, so its cost is limited: concurrent callers share one check, and all
+ * nodes are contacted only if the node that responded last is unresponsive. Thread-safe.
  */
 public final class NodeReach {
-  // One silent node must not use up the second that the HAProxy recipe gives a probe.
+  // One unresponsive node must not use up the one-second probe timeout of the documented HAProxy
+  // configuration.
   private static final long ONE_NODE_MILLIS = 300;
   private static final long ALL_NODES_MILLIS = 1_500;
 
@@ -61,7 +63,10 @@ public final class NodeReach {
     return question;
   }
 
-  /** A call on a connection that has failed ends at once, and only starts the reconnection. */
+  /**
+   * Probes the nodes, and retries once after a short delay. A call on a failed connection fails
+   * immediately, and only triggers the reconnection.
+   */
   private CompletableFuture<Boolean> askTwice(List<String> addresses, String cluster) {
     Deadline deadline = Deadline.after(ALL_NODES_MILLIS, TimeUnit.MILLISECONDS);
     return ask(addresses, cluster, deadline)
@@ -71,7 +76,10 @@ public final class NodeReach {
                 : YES.thenComposeAsync(_ -> ask(addresses, cluster, deadline), afterReconnecting));
   }
 
-  /** Completes with the first answer, or when all calls have failed. */
+  /**
+   * Probes the nodes concurrently. The future completes with true on the first response, or with
+   * false when all calls have failed.
+   */
   private CompletableFuture<Boolean> ask(
       List<String> addresses, String cluster, Deadline deadline) {
     CompletableFuture<Boolean> any = new CompletableFuture<>();
@@ -90,7 +98,10 @@ public final class NodeReach {
     return any;
   }
 
-  /** A node of another cluster may have taken over an address, and would refuse every request. */
+  /**
+   * Returns whether a node of this cluster responded. A node of another cluster may have taken over
+   * the address, and would reject every request.
+   */
   private static boolean isOf(String cluster, NodeAnswer answer) {
     return answer instanceof NodeAnswer.Answered(NodeStatus status)
         && (status.getCluster().isEmpty() || status.getCluster().equals(cluster));

@@ -29,7 +29,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Operations for operators: health check, leadership transfer and fault injection. */
+/**
+ * Serves the administrative endpoints for the health check, leadership transfer and fault
+ * injection.
+ */
 @RestController
 public final class OperationsController {
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;

@@ -12,15 +12,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Services for the operators' routes.
+ * The services and settings that the administrative HTTP endpoints use.
  *
- * @param monitor for single status requests; the watch has its own
- * @param operations null in a cluster without the group {@code meta}
- * @param membership null in such a cluster too
- * @param localNodes nodes for fault injection; null = none
- * @param grafana URL of the Grafana dashboards; null = none
+ * @param monitor fetches the nodes' status on demand
+ * @param watch polls the nodes' status periodically, with a separate monitor
+ * @param quotas fetches the usage of the storage quotas
+ * @param keyspaces accesses the groups that store etcd's keys
+ * @param operations changes the topology, or is null if the cluster has no metadata group
+ * @param membership the registry of balancers, or null if the cluster has no metadata group
+ * @param localNodes the nodes for fault injection, or null if that is disabled
+ * @param grafana the URL of the Grafana dashboards, or null if there are none
  * @param insecure whether the balancer accepts remote connections without TLS
- * @param staleReadsMillis gives how old reads may be at its second Redis port; null = it has none
+ * @param staleReadsMillis supplies the staleness bound of the Redis port for stale reads, or is
+ *     null if there is no such port
  */
 public record OperatorServices(
     ClusterAdmin admin,

@@ -27,8 +27,9 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The probes for liveness, reach and readiness. They are routes and not controller methods, because
- * they are asked before Spring's context runs.
+ * Serves the health probes for liveness, node reachability and readiness. The probes are plain
+ * routes instead of controller methods, because they must work before the Spring context has
+ * started.
  */
 public record Probes(
     KvService service,
@@ -36,7 +37,10 @@ public record Probes(
     ClusterWatch watch,
     NodeReach nodes,
     BooleanSupplier reachesMajority) {
-  /** Shorter than the timeouts of health checks, which are 2 s or more. */
+  /**
+   * The options of readiness reads. The timeout is shorter than those of external health checks,
+   * which are 2 s or more.
+   */
   private static final CallOptions READINESS = new CallOptions(1_500_000_000L, null);
 
   public List<Route> routes() {
@@ -47,7 +51,10 @@ public record Probes(
         Route.page("/readyz", this::readiness).withLevel(Level.ANYONE));
   }
 
-  /** For a proxy: fails only when any other balancer would serve at least as well. */
+  /**
+   * Serves the probe for proxies. It fails only if no node is reachable, when any other balancer
+   * would serve at least as well.
+   */
   private WebResponse reach(WebRequest request) {
     boolean reaches = nodes.anyAnswers().join();
     ObjectNode json = JsonBody.object().put("reaches", reaches);
@@ -58,17 +65,20 @@ public record Probes(
   }
 
   /**
-   * Ready when every data group answers: a linearizable read for kv groups, a no-op commit for mvcc
-   * groups. The group {@code meta} is not probed, but the access rules and the level must have been
-   * loaded from it once.
+   * Reports ready if every data group responds: sharded (KV) groups to a linearizable read, and
+   * etcd (MVCC) groups to a no-op commit. The metadata group is not probed, but the access rules
+   * and the feature level (the cluster-wide version that enables new formats) must have been loaded
+   * from it once.
    */
   private WebResponse readiness(WebRequest request) {
     ArrayNode groups = JsonBody.array();
     ArrayNode lacking = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
-    // Whoever has just finalized an upgrade expects its features of a ready balancer.
+    // Refreshes the feature level, so that a ready balancer supports an upgrade that has just been
+    // finalized.
     CompletableFuture<Void> level = service.refreshLevel();
-    // One table for the check and the search, because a group may lose its last slot in between.
+    // Uses one slot table for both the slot count and the key search, because a group may lose its
+    // last slot in between.
     SlotTable slots = service.slots();
     for (GroupView group : service.groups()) {
       if (group.kind() == GroupKind.MVCC && !group.isMeta()) {

@@ -16,7 +16,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The ring: which group owns each slot, and where a key lives. */
+/**
+ * Serves the assignment of hash slots to groups, which the API calls the ring, and looks up the
+ * slot and group of a key.
+ */
 @RestController
 public final class RingController {
   private final KvService service;
@@ -27,7 +30,7 @@ public final class RingController {
     this.calls = calls;
   }
 
-  /** The owner of each slot, as runs of consecutive slots: {@code [length, group]}. */
+  /** Returns the owner of each slot, run-length encoded as {@code [length, group]} pairs. */
   @GetMapping("/api/ring")
   ObjectNode ring() {
     SlotTable slots = service.slots();

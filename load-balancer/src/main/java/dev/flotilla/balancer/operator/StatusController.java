@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Metrics and cluster status. */
+/** Serves the Prometheus metrics and the cluster status. */
 @RestController
 public final class StatusController {
   private static final String PROMETHEUS_TEXT = "text/plain;version=0.0.4;charset=utf-8";
@@ -43,7 +43,10 @@ public final class StatusController {
         .body(registry.scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Groups with leader, term and members, from the nodes' current status. */
+  /**
+   * Queries the nodes, and returns the cluster's status, including each group's leader, term and
+   * members.
+   */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
     ClusterView cluster = KvCalls.await(operator.watch().fetchView(operator.monitor()));

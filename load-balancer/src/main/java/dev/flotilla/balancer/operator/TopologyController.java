@@ -35,8 +35,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Lists, adds and removes groups, nodes and quotas, raises limits, and controls the planner. A
- * change is answered once the wanted state is stored; the lists show its progress.
+ * Serves the administrative endpoints that list, add and remove groups, nodes and quotas, raise
+ * limits, and control the planner (the component that decides where replicas and leaders are
+ * placed). A change returns as soon as the desired state is stored, and the listings show its
+ * progress.
  */
 @RestController
 public final class TopologyController {
@@ -257,7 +259,11 @@ public final class TopologyController {
             LimitsReport::changed));
   }
 
-  /** So this balancer takes what the answer promises, even if its copy of meta lags. */
+  /**
+   * Adopts the reported value size limit immediately, so that this balancer honours the response
+   * even if its cached metadata lags. If the configuration file fixes this balancer's limit, that
+   * limit is added to the report.
+   */
   private LimitsReport atThisBalancer(LimitsReport report) {
     if (report.valueBytes() > gate.maxValueBytes()) {
       gate.learnValueLimit(report.valueBytes());
@@ -287,8 +293,10 @@ public final class TopologyController {
   }
 
   /**
-   * @param parameters those that the query may have
-   * @param text the change as the audit log names it
+   * Applies a change and, unless it is a dry run, writes it to the audit log.
+   *
+   * @param parameters the allowed query parameters
+   * @param text the description of the change for the audit log
    */
   private <R> R audited(
       WebRequest request,

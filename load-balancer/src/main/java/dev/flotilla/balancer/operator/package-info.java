@@ -1,7 +1,8 @@
 /**
- * The HTTP API for operators and the dashboard, as Spring controllers. A method that returns no
- * future or publisher runs on a virtual thread and may block. Who may call what stands in the
- * access table of {@code dev.flotilla.balancer.web}.
+ * The administrative HTTP API for operators and the dashboard, implemented as Spring controllers. A
+ * method that returns neither a future nor a publisher runs on a virtual thread and may block. The
+ * privilege that each endpoint requires is defined in the access table of {@code
+ * dev.flotilla.balancer.web}.
  */
 @NullMarked
 package dev.flotilla.balancer.operator;

@@ -25,7 +25,8 @@ public final class ClassPreloader {
 
   /** Preloads the packages through which a Redis command passes. */
   public static void preloadCommandPath() {
-    // A first command tends to enter the slow log, whose map field needs Protobuf's descriptors.
+    // The first command is often slow enough for the slow log, whose protobuf map field needs the
+    // descriptors loaded.
     var _ = SlowEntry.getDescriptor();
     for (Class<?> member :
         List.of(ClassPreloader.class, RedisCommands.class, Layout.class, Command.class)) {
@@ -38,7 +39,10 @@ public final class ClassPreloader {
     }
   }
 
-  /** Includes subpackages, and does nothing for a class that is not in a jar. */
+  /**
+   * Preloads the package of the given class and its subpackages. Does nothing if the class is not
+   * in a jar.
+   */
   static void preloadPackageOf(Class<?> member) throws IOException, ClassNotFoundException {
     URL file = member.getResource(member.getSimpleName() + SUFFIX);
     if (file == null || !(file.openConnection() instanceof JarURLConnection connection)) {

@@ -30,8 +30,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * CLIENT and its subcommands, for the connections of this balancer. A user sees and closes its own
- * connections. Seeing the others takes the level {@code OBSERVE}, and closing them {@code OPERATE}.
+ * Implements Redis's CLIENT subcommands for the connections of this balancer. Users can list and
+ * close their own connections. Listing other users' connections requires the privilege {@code
+ * OBSERVE}, and closing them {@code OPERATE}.
  */
 final class ClientCommands {
   private static final int MAX_NAME_BYTES = 1 << 10;
@@ -252,7 +253,12 @@ final class ClientCommands {
         .thenApply(lines -> Reply.text(String.join("", lines)));
   }
 
-  /** The predicate runs on other loops, so it captures values instead of the caller. */
+  /**
+   * Returns a filter for the connections that the caller may access. The filter runs on other event
+   * loops, so it captures values instead of the caller.
+   *
+   * @param forOthers the privilege that is required for other users' connections
+   */
   private static Predicate<RedisClient> reachableBy(RedisClient caller, Level forOthers) {
     boolean all = caller.identity.has(forOthers);
     String login = caller.identity.login();
@@ -302,7 +308,7 @@ final class ClientCommands {
     if (words.size() % 2 != 0) {
       throw Errors.syntax();
     }
-    // As in Redis, the last of two equal options counts.
+    // As in Redis, the last occurrence of a repeated option wins.
     Map<String, Predicate<RedisClient>> filters = new HashMap<>();
     filters.put("SKIPME", client -> client != caller);
     Options options = new Options(words, 2);

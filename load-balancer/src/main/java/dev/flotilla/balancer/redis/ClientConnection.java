@@ -4,17 +4,20 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.session.SessionPeer;
 import org.jspecify.annotations.Nullable;
 
-/** A connection as its event loop and the port's commands see it. Only that loop may use it. */
+/**
+ * A Redis client connection, as seen by its event loop and by commands such as CLIENT. All methods
+ * must be called on that event loop.
+ */
 interface ClientConnection extends SessionPeer {
   RedisClient client();
 
-  /** Writes replies, and takes the commands that have waited for them. */
+  /** Writes pending replies, and submits the commands that were waiting for them. */
   void work();
 
-  /** Asks admission control again for the command that is waiting. */
+  /** Retries admission control for the command that is waiting for capacity. */
   void retry();
 
-  /** Applies the timeouts. It is called once a second. */
+  /** Enforces the connection's timeouts. This method is called once per second. */
   void check();
 
   boolean isBlocked();
@@ -25,15 +28,15 @@ interface ClientConnection extends SessionPeer {
   long memoryBytes();
 
   /**
-   * Takes no more commands, and closes once those that it has taken are answered.
+   * Stops accepting commands, and closes the connection once the accepted ones have been answered.
    *
-   * @param reason null if the client has exceeded no limit
+   * @param reason the reason to log, or null if the client has not exceeded any limit
    */
   void finish(@Nullable CloseReason reason);
 
   /** Like {@link #finish}, but also answers the next command with this error. */
   void fail(Reply error, CloseReason reason);
 
-  /** Closes at once, without the replies that are not sent yet. */
+  /** Closes the connection immediately, discarding unsent replies. */
   void close(@Nullable CloseReason reason);
 }

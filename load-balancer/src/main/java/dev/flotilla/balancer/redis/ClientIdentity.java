@@ -23,9 +23,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection's identity: its certificate, or the token that it has sent. As on the other ports, a
- * token counts only while authentication is enabled; until then a TLS port demands a certificate.
- * Rights are looked up for each command, so revocation and expiry apply at once.
+ * The authentication state of a Redis connection, based on its TLS certificate or the token that it
+ * sent with AUTH. As on the other ports, a token takes effect only while authentication is enabled;
+ * otherwise a TLS port requires a certificate. Permissions are looked up for each command, so
+ * revocation and expiry apply immediately.
  */
 final class ClientIdentity {
   static final String DEFAULT_USER = "default";
@@ -103,14 +104,14 @@ final class ClientIdentity {
     this.lacksCertificate = tls;
   }
 
-  /** Takes the certificate, once the handshake is over. */
+  /** Reads the client certificate after the TLS handshake has completed. */
   void inspect(@Nullable SSLSession session) {
     lacksCertificate = !CertificateCheck.isCaller(session);
     certificate = CertificateCheck.principal(session);
   }
 
-  /** The permit of the connection's principal under the current access rules. */
-  @SuppressWarnings("ReferenceEquality") // the same login, not an equal one
+  /** Returns the admission permit for the connection's principal under the current access rules. */
+  @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   Permit permit() {
     Principal current = principal(rules());
     if (current != share.permit().caller().principal()) {
@@ -156,14 +157,20 @@ final class ClientIdentity {
     return owner == null || rules.isOpen() ? certificate : owner;
   }
 
-  /** The current rights. Any thread may ask, since messages and blocked commands need them too. */
+  /**
+   * Returns the current key permissions. Any thread may call this, because Pub/Sub delivery and
+   * blocked commands check permissions too.
+   */
   KeyRights rights() {
     AccessRules rules = rules();
     Caller caller = caller().as(principal(rules));
     return new GrantedKeys(caller, caller.permissions(rules), gate.audit());
   }
 
-  /** The key ranges whose sizes this user may learn. Any thread may use the result. */
+  /**
+   * Returns a test of whether this user may see the size of a key range. Any thread may use the
+   * result.
+   */
   Predicate<KeyInterval> visibleSizes() {
     return has(Level.OBSERVE) ? _ -> true : rights()::mayRead;
   }
@@ -176,13 +183,19 @@ final class ClientIdentity {
     return Objects.requireNonNullElse(login(), DEFAULT_USER);
   }
 
-  /** The user's name, or null without a login, which differs from a user named "default". */
+  /**
+   * Returns the user's name, or null if the connection is anonymous. Unlike {@link #user}, this
+   * distinguishes an anonymous connection from a user named "default".
+   */
   @Nullable String login() {
     Principal principal = permit().caller().principal();
     return principal == null ? null : principal.user();
   }
 
-  /** Completes when {@link #logIn} can decide; null = it can now. */
+  /**
+   * Returns a future that completes when the JWT signing keys that {@link #logIn} needs have been
+   * fetched, or null if there is no need to wait.
+   */
   @Nullable CompletableFuture<Void> awaitKeys(ByteString password) {
     return gate.access().awaitKeys(bearer(password));
   }
@@ -190,7 +203,7 @@ final class ClientIdentity {
   /**
    * Logs in with a token as the password. A failure leaves the identity unchanged.
    *
-   * @param user the token's owner or {@code default}; null if the client has named none
+   * @param user the token's owner, {@code default}, or null if the client gave no user name
    * @return OK or an error
    */
   Reply logIn(@Nullable String user, ByteString password) {
@@ -204,11 +217,13 @@ final class ClientIdentity {
             .identify(rules, bearer(password))
             .filter(principal -> anyOwner || principal.user().equals(user));
     if (owner.isPresent()) {
-      token = owner.get(); // also while it does not count, so that enabling it interrupts nobody
+      // Stored even while authentication is disabled, so that enabling it does not interrupt
+      // clients.
+      token = owner.get();
       return Reply.OK;
     }
     if (rules.isOpen() && anyOwner) {
-      return user == null ? NO_PASSWORD : Reply.OK; // as in a Redis without a password
+      return user == null ? NO_PASSWORD : Reply.OK; // like Redis without a password
     }
     gate.audit().logInRefused(permit().caller(), "unknown token");
     return WRONG_PASSWORD;
@@ -218,7 +233,7 @@ final class ClientIdentity {
     return "Bearer " + token.toStringUtf8();
   }
 
-  /** Forgets the token. The certificate stays. */
+  /** Discards the token. The certificate remains in effect. */
   void logOut() {
     token = null;
   }

@@ -9,26 +9,30 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a client's close_notify from the TLS engine while replies are owed. TLS 1.3 lets a client
- * close only its side, but BoringSSL's engine in Netty then closes both.
+ * Withholds a client's close_notify alert from the TLS engine while replies are pending. TLS 1.3
+ * lets a client close only its own direction, but Netty's BoringSSL engine then closes both.
  *
- * <p>The alert is encrypted, so only its size gives it away. A few bytes of data look the same, and
- * are passed on as soon as more follows, or a command needs them.
+ * <p>The alert is encrypted, so it can be recognised only by the size of its record. A short data
+ * record can have the same size. Such a record is forwarded as soon as more input follows, or an
+ * incomplete command needs it.
  */
 final class CloseNotifyDelay extends ByteToMessageDecoder {
   private static final int HEADER_BYTES = 5;
   private static final int FIRST_RECORD_TYPE = 20;
   private static final int ENCRYPTED = 23;
 
-  /** The record header, the alert, its inner content type, and the authentication tag. */
+  /**
+   * The size of an alert record: the header, the alert, its inner content type, and the
+   * authentication tag.
+   */
   private static final int ALERT_RECORD_BYTES = HEADER_BYTES + 2 + 1 + 16;
 
-  /** The JDK's TLS implementation pads its records. */
+  /** The size of an alert record from the JDK's TLS implementation, which pads its records. */
   private static final int PADDED_RECORD_BYTES = ALERT_RECORD_BYTES + 16;
 
   private final BooleanSupplier owesReplies;
 
-  /** Not null while a record is held back. */
+  /** The handler's context while a record is withheld, and null otherwise. */
   private @Nullable ChannelHandlerContext holding;
 
   CloseNotifyDelay(BooleanSupplier owesReplies) {
@@ -41,7 +45,7 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
     holding = null;
     int type = bytes.getUnsignedByte(bytes.readerIndex());
     if (type < FIRST_RECORD_TYPE || type > ENCRYPTED) {
-      context.pipeline().remove(this); // the next handlers refuse it
+      context.pipeline().remove(this); // not TLS, which the next handlers reject
     } else if (bytes.readableBytes() >= HEADER_BYTES) {
       int size = HEADER_BYTES + bytes.getUnsignedShort(bytes.readerIndex() + 3);
       boolean mayBeAlert =
@@ -54,7 +58,7 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
     }
   }
 
-  /** Passes on the record that is held back, if no reply is owed any more. */
+  /** Forwards the withheld record, if there is one and no more replies are pending. */
   void lookAgain() {
     ChannelHandlerContext context = holding;
     if (context != null && !owesReplies.getAsBoolean()) {

@@ -3,7 +3,10 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.redis.RedisMetrics.Dropped;
 import dev.flotilla.redis.resp.Reply;
 
-/** Why the port closes a connection, in words that name the limit. */
+/**
+ * The reasons for which the balancer closes a Redis connection. Each has a message for logs and
+ * error replies that states the exceeded limit.
+ */
 enum CloseReason {
   TOO_MANY_CONNECTIONS(
       Dropped.TOO_MANY,
@@ -44,7 +47,7 @@ enum CloseReason {
     this.text = text;
   }
 
-  /** The reply to the first command that does not run. */
+  /** Returns the error reply for the first command that will not be executed. */
   Reply lastError() {
     return Reply.error("ERR the connection is closed, because " + text);
   }

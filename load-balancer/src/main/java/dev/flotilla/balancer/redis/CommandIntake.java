@@ -15,7 +15,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Passes a connection's commands from its reader to its session, with backpressure. */
+/**
+ * Passes a Redis connection's commands from its reader to its session, with backpressure. A command
+ * waits until admission control has capacity for it, and is rejected if the wait times out. To
+ * avoid deadlock, a partly received command may instead continue on a loan (one of a few permits to
+ * use memory without a reservation).
+ */
 final class CommandIntake {
   private static final Reply NO_RULES =
       Reply.error("LOADING the balancer has not loaded the access rules yet");
@@ -31,7 +36,7 @@ final class CommandIntake {
   private static final int MAX_WINDOW = 512;
   static final int WINDOW_BYTES = 4 << 20;
 
-  /** The longest wait for memory, even while the commands ahead make progress. */
+  /** The maximum wait for memory, even while other connections make progress. */
   private static final long MAX_MEMORY_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   private final ClientConnection connection;
@@ -47,15 +52,18 @@ final class CommandIntake {
   private int window = FIRST_WINDOW;
   private long waitingSinceNanos;
 
-  /** When the wait began, or the connections ahead last made progress. */
+  /** The time at which the wait began, or the connections that hold loans last made progress. */
   private long progressNanos;
 
   private long seenProgress;
 
-  /** The place among the waiting connections, kept for a whole command or MULTI; 0 = none. */
+  /**
+   * This connection's position in the loop's wait queue, or 0 if it has none. The position is kept
+   * for a whole command or MULTI.
+   */
   private long ticket;
 
-  /** Whether the next command is a read whose reply has found no memory. */
+  /** Whether the next command is the retry of a read whose reply was dropped for lack of memory. */
   private boolean repeatsRead;
 
   CommandIntake(
@@ -75,7 +83,7 @@ final class CommandIntake {
   }
 
   /**
-   * Submits as many commands as admission control allows. Returns whether it submitted any.
+   * Submits as many commands as admission control allows, and returns whether it submitted any.
    *
    * @param inTurn whether all connections that have waited longer have just been retried
    */
@@ -102,13 +110,18 @@ final class CommandIntake {
         Math.clamp(WINDOW_BYTES / Math.max(1, replyBytes), 1, Math.min(MAX_WINDOW, window + 1));
   }
 
-  /** Queues a read again, whose reply was dropped. No later command may have arrived. */
+  /**
+   * Requeues a read whose reply was dropped for lack of memory. No later command may have arrived.
+   */
   void repeat(ReceivedCommand read) {
     reader.putBack(new Decoded.Words(read.words, (int) read.heapBytes));
     repeatsRead = true;
   }
 
-  /** Whether the connection waits for others' memory, so that its client is not to blame. */
+  /**
+   * Returns whether the connection is waiting for other connections to release a loan, in which
+   * case a stall is not the client's fault.
+   */
   boolean waitsForLoan(long now) {
     return waitsForRoom && memory.needsLoan() && !hasTimedOut(now);
   }
@@ -123,7 +136,10 @@ final class CommandIntake {
     setWaiting(false, 0);
   }
 
-  /** Before a login, the limits of the next command depend on the outcome of AUTH. */
+  /**
+   * Returns whether another command may be submitted. Unauthenticated connections run one command
+   * at a time, because the next command's size limits depend on the outcome of AUTH.
+   */
   private boolean mayTakeMore() {
     int unanswered = client.session.unanswered();
     return unanswered == 0 || (unanswered < window && client.identity.isAuthenticated());
@@ -189,7 +205,7 @@ final class CommandIntake {
 
   private boolean submit(Decoded.Words words, boolean inTurn, long now) {
     PortCommand command = service.find(words.words());
-    var _ = client.identity.permit(); // the right caller pays
+    var _ = client.identity.permit(); // charges the current principal from here on
     if ((repeatsRead && !memory.mayRepeatRead(inTurn)) || !hasMemory(inTurn)) {
       return awaitMemory(now);
     }
@@ -222,7 +238,8 @@ final class CommandIntake {
     client.session.submit(received);
     boolean publishes = command != null && command.spec.action() == SessionAction.PUBLISH;
     if (publishes && !heldPublish && clients.loops().size() > 1) {
-      // redis-py publishes without waiting for the confirmation of another connection's SUBSCRIBE.
+      // Delays the PUBLISH until the other loops have read their sockets, because redis-py
+      // publishes without waiting for the confirmation of another connection's SUBSCRIBE.
       heldPublish = true;
       client.loop.afterAllHaveRead(clients.loops(), client.session.hold(received));
     }
@@ -230,8 +247,9 @@ final class CommandIntake {
   }
 
   /**
-   * Whether a write must wait until the value size limit is known. At startup all do, as a short
-   * script can make a large value. Later only large ones do, so clients survive without meta.
+   * Returns whether a write must wait until the cluster's value size limit is known. At startup all
+   * writes wait, because a short script can create a large value. Later only large writes wait, so
+   * that clients keep working while the metadata group is unavailable.
    */
   private boolean awaitsValueLimit(CommandSpec command, List<ByteString> words) {
     Gate gate = clients.host().gate();
@@ -252,7 +270,10 @@ final class CommandIntake {
     return memory.tryHold() || memory.mayBorrow(inTurn);
   }
 
-  /** Like {@link #giveUp}, but the timeout restarts while the connections ahead make progress. */
+  /**
+   * Works like {@link #giveUp}, but restarts the timeout whenever the connections that hold loans
+   * make progress.
+   */
   private boolean awaitMemory(long now) {
     long progress = memory.progressOfOthers(repeatsRead);
     if ((progress != seenProgress || memory.isLargeInputPaused())
@@ -264,9 +285,13 @@ final class CommandIntake {
   }
 
   /**
-   * Closes the connection, or else the access rules could arrive after a refused MULTI, and the
-   * rest would run. Local commands and subscriptions wait, and then get no reply: after a handshake
-   * error ioredis fails all pending commands, and a failed SUBSCRIBE ends its process.
+   * Closes the connection because the access rules are not loaded yet. If it stayed open, the rules
+   * could arrive after a rejected MULTI, and the rest of the transaction would run.
+   * Connection-level commands and subscriptions wait first, and then get no reply: after a
+   * handshake error ioredis fails all pending commands, and a failed SUBSCRIBE terminates its
+   * process.
+   *
+   * @return false if the command must keep waiting
    */
   private boolean closeForLackOfRules(long now) {
     PortCommand command = nextCommand();
@@ -281,14 +306,14 @@ final class CommandIntake {
     return true;
   }
 
-  /** Refuses the next command and returns true, if its wait for admission has timed out. */
+  /** Rejects the next command and returns true if its wait for admission has timed out. */
   private boolean giveUp(Reply error, long now) {
     if (!hasWaitedInVain(now)) {
       return false;
     }
     PortCommand command = nextCommand();
     if (command != null && command.spec.action().changesSubscriptions()) {
-      connection.finish(CloseReason.NO_ROOM); // after an error its client would not ask again
+      connection.finish(CloseReason.NO_ROOM); // clients do not resubscribe after an error
     } else if (!mayChangeConnection(command) && reader.dropCommand()) {
       repeatsRead = false;
       reject(command, error, false, now);
@@ -315,7 +340,7 @@ final class CommandIntake {
   /** Whether dropping the next command could change the meaning of later ones. */
   private boolean mayChangeConnection(@Nullable PortCommand next) {
     return next == null
-        ? reader.peek() == null && reader.commandWords().isEmpty() // its name is still to come
+        ? reader.peek() == null && reader.commandWords().isEmpty() // the name has not arrived yet
         : next.spec.has(CommandFlag.CHANGES_CONNECTION);
   }
 

@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
-/** How long the calls of one command took, in buckets that double. Thread-safe. */
+/** The latency histogram of one Redis command, with power-of-two buckets. Thread-safe. */
 final class CommandLatencies {
-  /** Bucket n counts the calls of up to 2^n microseconds. The last also takes all longer ones. */
+  /**
+   * Bucket n counts the calls that took up to 2^n microseconds. The last bucket also counts all
+   * longer calls.
+   */
   private final LongAdder[] buckets =
       Stream.generate(LongAdder::new).limit(32).toArray(LongAdder[]::new);
 

@@ -24,13 +24,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * MONITOR, which shows this balancer's commands as they start. It reveals their values, and a
- * script may use any key, so it needs the right to read all Redis keys. Thread-safe.
+ * Implements Redis's MONITOR, which shows this balancer's commands as they start. The output
+ * reveals values, and a script may use any key, so MONITOR requires permission to read all Redis
+ * keys. Thread-safe.
  */
 final class CommandMonitors {
   private static final int MAX_MONITORS = 16;
 
-  /** A monitor that is further behind is closed. */
+  /** The maximum unread output of a monitoring client, beyond which its connection is closed. */
   static final int MAX_UNREAD_BYTES = 8 << 20;
 
   private static final int MAX_ARGUMENT_BYTES = 4 << 10;
@@ -92,7 +93,9 @@ final class CommandMonitors {
     return Reply.OK;
   }
 
-  /** As in Redis, commands of administration are left out. */
+  /**
+   * Sends a command to all monitoring clients. As in Redis, administrative commands are omitted.
+   */
   void started(RedisClient sender, CommandSpec command, List<ByteString> words) {
     if (monitors.isEmpty() || command.has(ADMIN)) {
       return;
@@ -127,7 +130,7 @@ final class CommandMonitors {
     }
   }
 
-  /** As in {@code 1767225600.000001 [0 127.0.0.1:50312] "get" "a"}. */
+  /** Formats a line such as {@code 1767225600.000001 [0 127.0.0.1:50312] "get" "a"}. */
   private String line(RedisClient sender, CommandSpec command, List<ByteString> words) {
     Instant now = clock.instant();
     String micros = Integer.toString(1_000_000 + now.getNano() / 1_000).substring(1);
@@ -140,7 +143,7 @@ final class CommandMonitors {
         return line + " \"... (" + (words.size() - i) + " more arguments)\"";
       }
       line.append(" \"");
-      if (i > 0 && command.has(NO_AUTH)) { // all that may carry a password
+      if (i > 0 && command.has(NO_AUTH)) { // these commands may carry a password
         line.append("(redacted)");
       } else {
         escape(words.get(i), line);

@@ -12,7 +12,10 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes that a connection has received and not yet turned into commands. */
+/**
+ * Buffers the bytes that a Redis connection has received, and decodes them into commands one at a
+ * time. The current command is the one that is partly received, or is decoded but not yet consumed.
+ */
 final class CommandReader {
   /** Buffered input up to this size is normal, and does not count as backlog. */
   private static final int READ_AHEAD_BYTES = 64 << 10;
@@ -29,17 +32,19 @@ final class CommandReader {
   private final RespDecoder decoder;
   private final Queue<ByteBuf> buffers = new ArrayDeque<>(1);
 
-  /** What remains of the first buffer; null before its first byte. */
+  /**
+   * The undecoded remainder of the first buffer, or null if decoding of that buffer has not begun.
+   */
   private @Nullable ByteBuffer unread;
 
   private long bufferedBytes;
   private long receivedBytes;
   private boolean expectsMore = true;
 
-  /** What has been decoded and not yet taken. */
+  /** The decoded item that has not been consumed yet, or null. */
   private @Nullable Decoded next;
 
-  /** When the command that is arriving becomes too slow. */
+  /** The time after which the partly received command counts as arriving too slowly. */
   private long deadlineNanos;
 
   CommandReader(InputLimits limits) {
@@ -73,12 +78,12 @@ final class CommandReader {
     return backlogBytes() >= MAX_BACKLOG_BYTES;
   }
 
-  /** The memory of the command that is arriving, or has not been taken yet. */
+  /** Returns the heap size of the current command. */
   long commandBytes() {
     return next instanceof Decoded.Words words ? words.heapBytes() : decoder.heapBytes();
   }
 
-  /** The whole words of the command that is arriving, or has not been taken yet. */
+  /** Returns the completely received arguments of the current command. */
   List<ByteString> commandWords() {
     return next instanceof Decoded.Words words ? words.words() : decoder.wordsSoFar();
   }
@@ -95,12 +100,16 @@ final class CommandReader {
     next = null;
   }
 
-  /** Makes a command the next one again. The reader must be between commands. */
+  /** Pushes a command back, so that it is returned next. The reader must be between commands. */
   void putBack(Decoded.Words command) {
     next = command;
   }
 
-  /** Decodes up to the end of a command or of one buffer. The reader must not be empty. */
+  /**
+   * Decodes up to the end of a command or of one buffer. The reader must not be empty.
+   *
+   * @param keptBytes the memory that the session retains for a queued MULTI and watched keys
+   */
   void decode(boolean authenticated, long keptBytes, long nowNanos) {
     ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
     int before = bytes.remaining();
@@ -121,14 +130,17 @@ final class CommandReader {
     }
   }
 
-  /** Drops the command that is arriving or has not been taken; false if that is impossible. */
+  /** Discards the current command, and returns false if that is impossible. */
   boolean dropCommand() {
     boolean whole = next != null;
     next = null;
     return whole || decoder.skipCommand();
   }
 
-  /** Whether the command that is arriving has fallen ten seconds behind 16 KiB per second. */
+  /**
+   * Returns whether the partly received command has fallen ten seconds behind the minimum rate of
+   * 16 KiB per second.
+   */
   boolean isTooSlow(long nowNanos) {
     return decoder.isInsideCommand() && nowNanos - deadlineNanos > 0;
   }

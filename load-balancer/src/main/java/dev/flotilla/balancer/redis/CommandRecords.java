@@ -9,9 +9,12 @@ import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reports a connection's answered commands to the metrics, slow log and load statistics. */
+/**
+ * Reports a Redis connection's completed commands to the metrics, the slow log and the load
+ * statistics.
+ */
 final class CommandRecords {
-  /** The record of an EXEC names the first few keys of its MULTI. */
+  /** The maximum number of a transaction's keys that are attributed to its EXEC. */
   private static final int MAX_MULTI_KEYS = 8;
 
   private final OperationRecorder recorder;
@@ -19,7 +22,10 @@ final class CommandRecords {
   private final List<ByteString> multiKeys = new ArrayList<>();
   private long lastReplyNanos;
 
-  /** When the connection was last blocked. Time before that does not make a command slow. */
+  /**
+   * The time at which the connection was last unblocked. Earlier time does not count towards a
+   * command's latency.
+   */
   long resumedNanos;
 
   CommandRecords(OperationRecorder recorder, RedisMetrics metrics, long nowNanos) {
@@ -42,7 +48,8 @@ final class CommandRecords {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // the session's own reply, not a script's
+  // Identity distinguishes the session's QUEUED from an equal reply that a script returns.
+  @SuppressWarnings("ReferenceEquality")
   private void followMulti(ReceivedCommand received, Reply reply) {
     if (reply == Reply.QUEUED) {
       for (int i = 0; i < received.keyCount() && multiKeys.size() < MAX_MULTI_KEYS; i++) {

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The port's command table and engine. It admits commands, and runs the port's own ones. */
+/**
+ * Owns a Redis port's command table and the engine that executes data commands. This class also
+ * admits each command, and runs the local commands, which concern only a connection or this server.
+ */
 final class CommandService {
   private static final Logger log = LoggerFactory.getLogger(CommandService.class);
 
@@ -67,7 +70,7 @@ final class CommandService {
     clients.engineLoop().execute(engine.notifications()::refresh);
   }
 
-  /** A service with other commands, which shares the engine of {@code main}. */
+  /** Creates a service that has a different command table but shares the engine of {@code main}. */
   CommandService(CommandService main, LocalCommands local) {
     host = main.host;
     engine = main.engine;
@@ -85,7 +88,10 @@ final class CommandService {
     return table;
   }
 
-  /** Does the engine's periodic work. Call it once per second, on the engine loop. */
+  /**
+   * Runs the engine's periodic tasks. This method must be called once per second on the engine's
+   * event loop.
+   */
   void refresh() {
     engine.notifications().refresh();
     engine.reclaimFields();
@@ -100,7 +106,7 @@ final class CommandService {
     return Objects.requireNonNull(sessions.get(loop));
   }
 
-  /** Null for an unknown command. */
+  /** Looks up the command for these arguments, or returns null if it is unknown. */
   @Nullable PortCommand find(List<ByteString> words) {
     CommandSpec spec = table.find(words);
     return spec == null ? null : commands.get(spec);
@@ -110,7 +116,11 @@ final class CommandService {
     return Objects.requireNonNull(commands.get(spec));
   }
 
-  /** Checks the login, the cluster's level and the rate limit. Returns the error, or null. */
+  /**
+   * Checks authentication, the rate limit, and that the feature level (the cluster-wide version
+   * that enables new formats) supports the command. Returns the error, or null if the command may
+   * run.
+   */
   @Nullable Reply admit(RedisClient client, ReceivedCommand received) {
     PortCommand command = Objects.requireNonNull(received.command);
     Reply refusal = refusalOf(client, command, received.words);

@@ -27,7 +27,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The commands with which a client opens, tests and ends its connection. */
+/**
+ * Implements the Redis commands that set up, test and close a connection, such as AUTH, HELLO, PING
+ * and QUIT.
+ */
 final class ConnectionCommands {
   private static final Reply PONG = Reply.status("PONG");
   private static final CommandFlag[] OPENING = {
@@ -40,7 +43,7 @@ final class ConnectionCommands {
 
   static void register(LocalCommands local) {
     CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
-    // The engine runs PING, ECHO and TIME, because scripts call them.
+    // PING, ECHO and TIME are registered as ordinary data commands, so that scripts can call them.
     table.add(
         "PING [message]",
         -1,
@@ -188,7 +191,8 @@ final class ConnectionCommands {
       }
     }
     String newName = name;
-    // A login that waits completes in a later task of this loop, so the greeting runs there too.
+    // An asynchronous login completes on the connection's event loop, so the rest of HELLO runs
+    // there too.
     return (login == null ? CompletableFuture.completedFuture(Reply.OK) : logIn(client, login))
         .thenApply(reply -> reply.equals(Reply.OK) ? greet(client, version, newName) : reply);
   }

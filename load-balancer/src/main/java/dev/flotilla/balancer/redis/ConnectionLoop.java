@@ -20,32 +20,49 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An event loop and its connections. Other threads reach them only through tasks of this loop. */
+/**
+ * A Netty event loop and the Redis connections that are confined to it. Other threads access these
+ * connections only by submitting tasks to the loop.
+ */
 final class ConnectionLoop implements IoLoop {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLoop.class);
 
-  /** Admission control is polled, because other protocols free its capacity without notice. */
+  /**
+   * The interval at which waiting connections retry admission control. Polling is needed because
+   * other protocols release capacity without notification.
+   */
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** Keeps the polling of thousands of connections from taking most of the loop's time. */
+  /**
+   * Scales the retry interval with the number of waiting connections, so that retrying thousands of
+   * them does not take most of the loop's time.
+   */
   private static final long POLL_NANOS_PER_CONNECTION = TimeUnit.MICROSECONDS.toNanos(5);
 
-  // Writes are collected over so many polls of the sockets, but a busy loop stops sooner.
+  // Group commit collects writes for this many polls of the sockets, or until the time limit on a
+  // busy loop.
   private static final int GROUP_COMMIT_POLLS = 3;
   private static final long GROUP_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   final EventLoop eventLoop;
+
+  /**
+   * This loop's read cache, which roll calls (quorum checks that confirm the leader) keep current.
+   */
   final RollCalls cache;
 
   private final LongSupplier nanoTime;
   private final Set<ClientConnection> all = new LinkedHashSet<>();
 
-  /** The connections that wait for admission, by their tickets. */
+  /** The connections that wait for admission, ordered by their queue tickets. */
   private final Map<Long, ClientConnection> waiting = new TreeMap<>();
 
   private long lastTicket;
 
-  /** The connections that write at the end of this iteration, so one write carries many replies. */
+  /**
+   * The connections to process at the end of this iteration, so that one socket write carries many
+   * replies.
+   */
   private List<ClientConnection> due = new ArrayList<>();
 
   private List<Runnable> afterOthersRead = new ArrayList<>();
@@ -72,7 +89,7 @@ final class ConnectionLoop implements IoLoop {
     all.remove(connection);
   }
 
-  /** Calls {@link ClientConnection#work} after the tasks that are queued now. */
+  /** Schedules {@link ClientConnection#work} to run after the currently queued tasks. */
   void workSoon(ClientConnection connection) {
     if (due.isEmpty()) {
       execute(this::workDue);
@@ -127,7 +144,10 @@ final class ConnectionLoop implements IoLoop {
     pollSoon();
   }
 
-  /** Runs the task once all loops have read what their sockets hold now. */
+  /**
+   * Runs the task once all other loops have read the input that is currently pending on their
+   * sockets.
+   */
   void afterAllHaveRead(List<ConnectionLoop> loops, Runnable task) {
     afterOthersRead.add(task);
     if (!awaitsOthers) {
@@ -148,7 +168,10 @@ final class ConnectionLoop implements IoLoop {
     }
   }
 
-  /** One connection's failure must not affect the others. */
+  /**
+   * Runs an action, and closes the connection if it throws, so that other connections are not
+   * affected.
+   */
   private static void guarded(ClientConnection connection, Consumer<ClientConnection> action) {
     try {
       action.accept(connection);
@@ -158,7 +181,7 @@ final class ConnectionLoop implements IoLoop {
     }
   }
 
-  // ---- for any thread ----
+  // ---- callable from any thread ----
 
   @Override
   public void execute(Runnable task) {
@@ -169,10 +192,13 @@ final class ConnectionLoop implements IoLoop {
     }
   }
 
-  /** Completes when the loop has read what its sockets hold now, or has ended. */
+  /**
+   * Returns a future that completes when this loop has read its sockets' pending input, or has shut
+   * down.
+   */
   CompletableFuture<Void> nextRead() {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    // A task that the loop schedules itself waits for the next poll of the sockets.
+    // A task scheduled from within the loop runs only after the next poll of the sockets.
     Runnable task =
         () -> {
           var _ = eventLoop.schedule(() -> done.complete(null), 0, TimeUnit.NANOSECONDS);
@@ -180,7 +206,10 @@ final class ConnectionLoop implements IoLoop {
     return Network.execute(eventLoop, task) ? done : CompletableFuture.allOf();
   }
 
-  /** Acts on each connection, the oldest first. Completes afterwards, or if the loop has ended. */
+  /**
+   * Applies the action to each connection, oldest first. The future completes afterwards, or
+   * immediately if the loop has shut down.
+   */
   CompletableFuture<Void> forEach(Consumer<ClientConnection> action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     Runnable task =

@@ -3,9 +3,17 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.net.Network;
 
-/** Reserves a connection's memory with admission control, and tracks use beyond that. */
+/**
+ * Accounts for a Redis connection's memory, which is normally reserved with admission control. If
+ * that fails, the connection may take a <i>loan</i>: one of a few balancer-wide permits to finish
+ * receiving a command, or to keep a large reply, without a reservation. Any remaining excess is an
+ * <i>overdraft</i>. {@link SpareMemory} closes connections if the total overdraft grows too large.
+ */
 final class ConnectionMemory {
-  /** What large commands leave of their caller's share, for small ones and for other protocols. */
+  /**
+   * The part of the caller's quota that large commands must leave free for small commands and other
+   * protocols.
+   */
   private static final int HEADROOM_BYTES = 8 << 20;
 
   /** The memory of the commands in the session's queue. */
@@ -41,7 +49,9 @@ final class ConnectionMemory {
     return unfinishedBytes() + unansweredBytes;
   }
 
-  /** The memory that only further input can free. */
+  /**
+   * Returns the memory of the incomplete command and MULTI, which only further input can release.
+   */
   private long unfinishedBytes() {
     return reader.commandBytes() + client.session.keptBytes();
   }
@@ -54,24 +64,29 @@ final class ConnectionMemory {
     return unfinishedBytes() > SpareMemory.SMALL_LOAN_BYTES;
   }
 
-  /** Commands count twice: one that is arriving grows, and one that is running is forwarded. */
+  /**
+   * Tries to reserve the memory in use. Commands count twice, because a partly received command
+   * still grows, and a running one is copied when it is forwarded.
+   */
   boolean tryHold() {
     long bytes = usedBytes() + reader.commandBytes() + unansweredBytes;
-    // A value of a megabyte may take half of the headroom, so that it waits for no large job.
+    // A value of about a megabyte may use half of the headroom, so that it does not wait for much
+    // larger commands.
     int headroom = bytes <= HEADROOM_BYTES / 2 ? HEADROOM_BYTES / 2 : HEADROOM_BYTES;
     return share.tryHold(bytes, hasLargeInput() ? headroom : 0);
   }
 
   /**
-   * Whether waiting for the connection's own replies would free little. A client may write a whole
-   * MULTI before it reads the first QUEUED.
+   * Returns whether sending the connection's own replies would release too little memory to make
+   * progress. A client may write a whole MULTI before it reads the first QUEUED.
    */
   boolean needsLoan() {
     return unansweredBytes + client.connection.unreadBytes() <= unfinishedBytes() / 3;
   }
 
   /**
-   * Whether the connection may finish a command or MULTI without a memory reservation.
+   * Returns whether the connection may continue receiving a command or MULTI on a loan, and
+   * acquires one if necessary.
    *
    * @param inTurn whether all connections that have waited longer have just been retried
    */
@@ -86,7 +101,7 @@ final class ConnectionMemory {
     return loan.isHeld() || (inTurn && loan.tryAcquire());
   }
 
-  /** Whether a read whose reply was dropped may run again. */
+  /** Returns whether a read whose reply was dropped for lack of memory may be retried now. */
   boolean mayRepeatRead(boolean inTurn) {
     return (repeatedRead.isHeld() || (inTurn && repeatedRead.tryAcquire()))
         && spare.largeReply.lentBytes() == 0;
@@ -96,7 +111,10 @@ final class ConnectionMemory {
     repeatedRead.release();
   }
 
-  /** Finds memory for the reply that was just added. If not, {@link #settle} closes connections. */
+  /**
+   * Tries to cover the reply that was just added by a reservation, an overdraft or a loan. If this
+   * fails and the reply is kept anyway, {@link #settle} closes connections.
+   */
   boolean tryKeepReply(long bytes, boolean isRepeatable) {
     resizeLoans();
     if (tryHold() || spare.hasRoom(unlentBytes() - share.heldBytes() - overdraftBytes)) {
@@ -114,7 +132,10 @@ final class ConnectionMemory {
     return true;
   }
 
-  /** A number that rises while the loans that this connection may be waiting for make progress. */
+  /**
+   * Returns a counter that increases while the holders of the loans that this connection may be
+   * waiting for make progress.
+   */
   long progressOfOthers(boolean repeatsRead) {
     if (repeatsRead) {
       return spare.largeReply.progress() + spare.repeatedRead.progress();
@@ -122,12 +143,18 @@ final class ConnectionMemory {
     return spare.largeInput.progress() + (hasLargeInput() ? 0 : spare.smallInputs.progress());
   }
 
-  /** Whether the large input waits for a job or a reply, which have timeouts of their own. */
+  /**
+   * Returns whether receiving the large command is paused until another large command or reply
+   * finishes. Those have their own timeouts.
+   */
   boolean isLargeInputPaused() {
     return client.session.pausesInput(spare.largeInput.lentBytes());
   }
 
-  /** Tells the waiting connections unless this one is idle. Call it once per second. */
+  /**
+   * Signals progress to the connections that wait for this one's loans, unless it is idle. This
+   * method must be called once per second.
+   */
   void reportProgress() {
     boolean isBusy = !client.connection.isQuiet() && !client.connection.isBlocked();
     if (isBusy || reader.receivedBytes() != receivedAtLastCheck) {
@@ -175,7 +202,8 @@ final class ConnectionMemory {
     } else {
       resizeLoans();
       if (unlentBytes() < usedBytes()) {
-        var _ = share.tryHold(unlentBytes(), 0); // frees the share of what is lent
+        // releases the reservation for bytes that loans cover
+        var _ = share.tryHold(unlentBytes(), 0);
       }
       overdraft = Math.max(0, unlentBytes() - share.heldBytes());
     }

@@ -8,11 +8,12 @@ import dev.flotilla.balancer.gate.RequestKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection's share of admission control: memory, and one of the requests in flight. As for a
- * small HTTP request, the first {@link Gate#SMALL_BYTES} need no reservation.
+ * The resources that a Redis connection holds from admission control: reserved memory, and at most
+ * one unit of the limit on requests in flight. As with a small HTTP request, the first {@link
+ * Gate#SMALL_BYTES} need no reservation.
  */
 final class GateShare {
-  /** Reservations change in steps, so most commands avoid the lock of {@link Gate}. */
+  /** The granularity of reservations, which lets most commands avoid admission control's lock. */
   private static final int STEP_BYTES = 16 << 10;
 
   private final Gate gate;
@@ -40,9 +41,10 @@ final class GateShare {
   }
 
   /**
-   * Resizes the memory reservation. Returns false, without a change, if there is no room.
+   * Resizes the memory reservation. Returns false, without changing it, if too little memory is
+   * available.
    *
-   * @param headroomBytes what a growing reservation must leave free for others
+   * @param headroomBytes the memory that a growing reservation must leave free for other requests
    */
   boolean tryHold(long bytes, long headroomBytes) {
     long steps = Math.ceilDiv(Math.max(0, bytes - Gate.SMALL_BYTES), STEP_BYTES);
@@ -61,7 +63,10 @@ final class GateShare {
     return Gate.SMALL_BYTES + reservedBytes;
   }
 
-  /** Returns false when too many of this kind are in flight. */
+  /**
+   * Counts the connection as an in-flight request of this kind, or returns false if there are too
+   * many.
+   */
   boolean countAs(RequestKind kind) {
     if (counted != kind && permit.countAs(kind)) {
       counted = kind;

@@ -13,15 +13,21 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the commands that the port runs itself, and enters them into the common table. */
+/**
+ * Registers the local Redis commands, such as CLIENT and INFO, in the shared command table. Local
+ * commands run on the connection's event loop instead of in the engine that executes data commands.
+ */
 final class LocalCommands {
-  /** Runs on the loop, after the connection's earlier commands. It may throw a CommandError. */
+  /**
+   * A handler that runs on the connection's event loop after the connection's earlier commands. It
+   * may throw a {@code CommandError}.
+   */
   @FunctionalInterface
   interface Waiting {
     CompletableFuture<Reply> run(RedisClient client, List<ByteString> words);
   }
 
-  /** Like {@link Waiting}, for a command that answers at once. */
+  /** A handler like {@link Waiting} that returns its reply synchronously. */
   @FunctionalInterface
   interface Immediate {
     Reply run(RedisClient client, List<ByteString> words);
@@ -38,7 +44,7 @@ final class LocalCommands {
     return table;
   }
 
-  /** The parameters are those of {@link CommandTable.Builder#add}. */
+  /** Registers a synchronous command. See {@link CommandTable.Builder#add} for the parameters. */
   void add(String usage, int arity, String summary, Immediate command, CommandTrait... traits) {
     addWaiting(
         usage,
@@ -56,7 +62,7 @@ final class LocalCommands {
     byRow.put(table.last(), command);
   }
 
-  /** Null if the engine runs the command. */
+  /** Returns the command's handler, or null if it is not a local command. */
   @Nullable Waiting find(CommandSpec command) {
     return byRow.get(command);
   }

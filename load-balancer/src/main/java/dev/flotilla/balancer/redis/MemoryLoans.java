@@ -3,7 +3,10 @@ package dev.flotilla.balancer.redis;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A few permits to hold memory without a reservation of admission control. Thread-safe. */
+/**
+ * A small pool of loans. A loan is a permit for one Redis connection to use memory without a
+ * reservation from admission control. Thread-safe.
+ */
 final class MemoryLoans {
   private final Semaphore free;
   private final AtomicLong lentBytes = new AtomicLong();
@@ -21,7 +24,10 @@ final class MemoryLoans {
     return lentBytes.get();
   }
 
-  /** A number that rises while the borrowers make progress, so that waiting is worthwhile. */
+  /**
+   * Returns a counter that increases while the loans' holders make progress. Waiting connections
+   * use it to extend their timeouts.
+   */
   long progress() {
     return progress.get();
   }
@@ -30,7 +36,7 @@ final class MemoryLoans {
     return new Loan();
   }
 
-  /** One connection's use of a permit. It is confined to that connection's loop. */
+  /** One connection's handle for acquiring a loan, confined to that connection's event loop. */
   final class Loan {
     private boolean held;
     private long bytes;
@@ -48,7 +54,7 @@ final class MemoryLoans {
       return held;
     }
 
-    /** Does nothing unless the loan is held. */
+    /** Sets the number of bytes that the loan covers. Does nothing unless the loan is held. */
     void resize(long newBytes) {
       if (held) {
         lentBytes.addAndGet(newBytes - bytes);

@@ -12,14 +12,21 @@ import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.CommandError;
 import java.util.concurrent.CompletableFuture;
 
-/** CONFIG SET of {@code notify-keyspace-events}, which changes it for the whole cluster. */
+/**
+ * Implements {@code CONFIG SET notify-keyspace-events}, which applies to the whole cluster. A
+ * change requires the privilege {@code OPERATE}, and the feature level (the cluster-wide version)
+ * of release 0.5.
+ */
 final class NotificationConfig {
 
   static final String NAME = "notify-keyspace-events";
 
   private NotificationConfig() {}
 
-  /** Needs no privilege if the events are on already: applications fail to start on a refusal. */
+  /**
+   * Sets the event classes. If the requested events are already enabled, the command succeeds
+   * without any privilege, because applications fail to start if it is rejected.
+   */
   static CompletableFuture<Reply> set(
       RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {
     RedisHost host = clients.host();

@@ -7,14 +7,20 @@ import dev.flotilla.redis.command.SessionAction;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** A command's table entry, with the port's own attributes and call statistics. */
+/**
+ * A Redis command's specification, together with the attributes and call statistics that the
+ * balancer's Redis port keeps for it.
+ */
 final class PortCommand {
   final CommandSpec spec;
 
-  /** Null if the engine runs the command. */
+  /** The handler of a command that the connection runs itself, or null for a data command. */
   final LocalCommands.@Nullable Waiting local;
 
-  /** Whether rate limits and the audit log count the command. EXEC's commands count, not EXEC. */
+  /**
+   * Whether the command is rate-limited and audited. This applies to the commands of a transaction,
+   * but not to EXEC itself.
+   */
   final boolean isOperation;
 
   /** Whether the load statistics count the command as a write; false for EXEC itself. */

@@ -23,7 +23,10 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** An entry of a session's queue that also serves the slow log and the load statistics. */
+/**
+ * A Redis command in a connection's queue. Once answered, the same object serves as the command's
+ * record for the slow log and the load statistics.
+ */
 final class ReceivedCommand extends PendingCommand implements OperationRecord {
   /** The prefix of the error for a command whose outcome is unknown. */
   private static final ByteString TIMEOUT = ByteString.copyFromUtf8("TIMEOUT ");
@@ -31,19 +34,28 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   private static final int MAX_CODE_LENGTH = 32;
   private static final Pattern SCRIPT_NAME = Pattern.compile("\\w{1,64}");
 
-  /** Null if the command is unknown, or was dropped unread. */
+  /**
+   * The command's table entry, or null if the command is unknown or was dropped before it was
+   * decoded.
+   */
   final @Nullable PortCommand command;
 
   final long heapBytes;
   final long sinceNanos;
 
-  /** Null until admission, because earlier commands may change the user and the database. */
+  /**
+   * The caller, or null before admission. It is captured that late because earlier commands may
+   * change the user and the database.
+   */
   private @Nullable Caller caller;
 
   private ByteString keyPrefix = ByteString.EMPTY;
   private boolean refusedByGate;
 
-  /** Null if the keys are a range of the arguments, which needs no list. */
+  /**
+   * The command's keys, or null if they are a regular range of the arguments, which avoids
+   * allocating a list.
+   */
   private @Nullable List<ByteString> keys = List.of();
 
   private boolean repeatsKeys;
@@ -83,7 +95,11 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     }
   }
 
-  /** Attributes the stored keys of a MULTI to this EXEC. */
+  /**
+   * Attributes the keys of a transaction's commands to this EXEC.
+   *
+   * @param storedKeys the keys, including their database prefix
+   */
   void repeat(List<ByteString> storedKeys) {
     keyPrefix = ByteString.EMPTY;
     keys = storedKeys;
@@ -92,7 +108,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   }
 
   /**
-   * @param behind whether the command has mostly waited for the connection's earlier ones
+   * Records the reply and the latency.
+   *
+   * @param behind whether the command spent most of its time waiting for the connection's earlier
+   *     commands
    */
   void answered(Reply sent, long bytes, long tookNanos, long nowNanos, boolean behind) {
     reply = sent;
@@ -147,7 +166,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return words.size();
   }
 
-  /** The function's name or the script's SHA-1. A script's text is never a single word. */
+  /**
+   * Returns the function's name or the script's SHA-1. An argument that is a single identifier is a
+   * name or digest, because it cannot be a script's source.
+   */
   @Override
   public @Nullable String script() {
     if (command == null || !command.runsScript || caller == null || refusedByGate) {
@@ -221,7 +243,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return ofCluster && !refusedByGate ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
   }
 
-  /** The error code. A script's errors may hold anything, so only cluster failures keep theirs. */
+  /**
+   * Returns the error code. A script can return arbitrary error text, so its errors are reported as
+   * ERR unless the cluster failed.
+   */
   @Override
   public String error() {
     if (!(reply instanceof Reply.Failure failure)) {

@@ -14,7 +14,10 @@ import java.net.SocketAddress;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What commands such as CLIENT and HELLO know of a connection. It is confined to {@link #loop}. */
+/**
+ * The server-side state of a Redis client, which commands such as CLIENT and HELLO read and change.
+ * The state is confined to {@link #loop}.
+ */
 final class RedisClient {
   final long id;
   final ClientConnection connection;
@@ -26,12 +29,14 @@ final class RedisClient {
   final long connectedNanos;
   final Supplier<RedisRelease> release;
 
-  // Set by CLIENT SETNAME and SETINFO; empty = not set.
+  // Set by CLIENT SETNAME and CLIENT SETINFO, and empty until then.
   String name = "";
   String library = "";
   String libraryVersion = "";
 
-  /** Any loop may read this, when it looks for a connection to close. */
+  /**
+   * The CLIENT NO-EVICT flag, which any event loop may read when it selects a connection to evict.
+   */
   volatile boolean noEvict;
 
   RespVersion version = RespVersion.RESP2;
@@ -40,7 +45,7 @@ final class RedisClient {
   long usedNanos;
   @Nullable CommandSpec lastCommand;
 
-  /** Not null while the client is a MONITOR. */
+  /** The action that ends MONITOR mode, or null if the client is not in that mode. */
   @Nullable Runnable endMonitor;
 
   private @Nullable SentinelSubscriptions sentinelSubscriptions;

@@ -24,17 +24,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connections of a balancer's Redis ports, on all its loops. Thread-safe. */
+/**
+ * The registry of a balancer's Redis connections across all ports and event loops, with their
+ * shared limits and metrics. The first event loop is the engine loop, which also executes data
+ * commands. Thread-safe.
+ */
 final class RedisClients {
   private static final Logger log = LoggerFactory.getLogger(RedisClients.class);
 
   private static final byte[] TOO_MANY =
       "-ERR max number of clients reached\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  /** A flood of connections must not push other lines out of the log. */
+  /**
+   * Limits the logging of closed connections, so that a flood of them cannot rotate other lines out
+   * of the log.
+   */
   private static final int MAX_LOG_LINES_PER_CHECK = 10;
 
-  /** How long a stop lets a pipeline or a MULTI that has begun go on arriving. */
+  /** How long a shutdown waits for the rest of a partly received pipeline or MULTI. */
   private static final long STOP_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RedisOptions options;
@@ -47,12 +54,12 @@ final class RedisClients {
   private final AtomicInteger closedSinceCheck = new AtomicInteger();
   private volatile boolean stopping;
 
-  /** Guarded by itself. */
+  /** The number of open connections per IP address. Guarded by the map's own monitor. */
   private final Map<String, Integer> countByAddress = new HashMap<>();
 
   /**
-   * A port without a login gets only half of the connections, so its clients cannot lock out the
-   * others. Guarded by {@link #countByAddress}.
+   * The number of connections on a port that needs no authentication. These may use only half of
+   * the limit, so that they cannot lock out other clients. Guarded by {@link #countByAddress}.
    */
   private int anonymousCount;
 
@@ -90,7 +97,7 @@ final class RedisClients {
     return options.maxConnections();
   }
 
-  /** The release of Redis that the port announces. Any thread may ask. */
+  /** Returns the Redis version that is reported to clients. Any thread may call this method. */
   RedisRelease release() {
     return hasLegacyInfo()
         ? RedisRelease.V7_2
@@ -109,7 +116,10 @@ final class RedisClients {
     return host.nanoTime() - startNanos;
   }
 
-  /** Whether the balancer is so new that it may yet learn the cluster's level and access rules. */
+  /**
+   * Returns whether the balancer has only just started and is still waiting for the access rules,
+   * or for a feature level (the cluster-wide version) that supports Redis.
+   */
   boolean isStarting() {
     return !(host.hasLevel(Levels.V0_4) && hasRules()) && isNew();
   }
@@ -191,7 +201,8 @@ final class RedisClients {
   }
 
   /**
-   * Asks each client on its own loop. The answers that are not null come in the order of the ids.
+   * Applies a function to each client on the client's event loop, and returns the non-null results
+   * ordered by client id.
    */
   <T> CompletableFuture<List<T>> ask(Function<RedisClient, @Nullable T> question) {
     Map<Long, T> answers = new ConcurrentSkipListMap<>();
@@ -210,7 +221,7 @@ final class RedisClients {
         loops.stream().map(loop -> loop.forEach(action)).toArray(CompletableFuture[]::new));
   }
 
-  /** Applies the timeouts of all connections. */
+  /** Enforces the timeouts of all connections. */
   CompletableFuture<Void> check() {
     int unlogged = closedSinceCheck.getAndSet(0) - MAX_LOG_LINES_PER_CHECK;
     if (unlogged > 0) {

@@ -30,19 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection: reads its commands, sends their replies in order, and closes it. It is confined
- * to its event loop.
+ * Reads a Redis connection's commands and sends the replies in order. Confined to its event loop.
  *
- * <p>Many clients write a whole pipeline before they read. So unread replies stop the commands only
- * when admission control has no more memory for them, and the reading only some MiB later.
+ * <p>Many clients write a whole pipeline before reading. Unread replies therefore pause execution
+ * only when admission control has no memory for them, and pause reading only a few MiB later.
  *
- * <p>Commands that arrived before the end of the input still run, even if nobody listens. One that
- * would block is dropped with all later ones, so a client that has gone takes no element.
+ * <p>Commands received before the end of input run even if the client is gone. A command that would
+ * block is dropped with all later ones, so a disconnected client never pops an element.
  */
 final class RedisConnection extends ChannelInboundHandlerAdapter implements ClientConnection {
   private static final Logger log = LoggerFactory.getLogger(RedisConnection.class);
 
-  /** A client that reads nothing for so long is gone, or soon fills the memory. */
+  /** The timeout for unread replies. Such a client is gone, or would soon exhaust memory. */
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** The shorter timeout while unread replies take much memory, or delay the next command. */
@@ -51,23 +50,19 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** How much more a client may send before it reads why its connection is closed. */
+  /** The input to discard at most while waiting for the client to read the closing error. */
   private static final long MAX_DISCARDED_BYTES = 128 << 20;
 
   private enum State {
     OPEN,
-    /** Takes no more commands, and answers those that it has taken. */
+    /** Accepts no more commands, but still answers the accepted ones. */
     FINISHING,
-    /**
-     * Has sent everything, and discards what arrives. Closing on unread bytes would reset the
-     * connection, and could destroy the last replies.
-     */
+    /** Has sent all replies and discards input, as closing now could lose them to a TCP reset. */
     LINGERING,
     CLOSED
   }
 
   private enum Input {
-    /** No byte has arrived. */
     SILENT,
     FLOWING,
     /** The client may have sent bytes that will never be read. */
@@ -79,7 +74,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private enum Wait {
     NONE,
     BLOCKED,
-    /** The command is being unblocked, but an element that it is just taking is still sent. */
+    /** The command is being unblocked, but an element it has already popped is still sent. */
     INTERRUPTED
   }
 
@@ -99,7 +94,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private Input input = Input.SILENT;
   private Wait wait = Wait.NONE;
 
-  /** Null unless the port has decided to close the connection. */
+  /** The reason why the server is closing the connection, or null. */
   private @Nullable CloseReason closedFor;
 
   private boolean workIsDue;
@@ -202,7 +197,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       writer.discard();
       endInput();
     } else {
-      close(null); // the balancer has closed the channel, as for a revoked certificate
+      close(null); // closed by the balancer, for example after a certificate was revoked
     }
   }
 
@@ -261,7 +256,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       finish(CloseReason.BACKLOG);
     }
     settle();
-    // Only a read shows that a blocked client has gone, and one that is stuck writing never reads.
+    // Reads on to detect a blocked client's disconnect, or to free a client stuck writing.
     setReading(
         reader.isEmpty()
             || isBlocked()
@@ -271,12 +266,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
                 && !intake.waitsForLoan(now)));
   }
 
-  /** Libraries send all of a pipeline again if its end is not answered. */
+  /** Returns whether to shut down now. Client libraries resend a partly answered pipeline. */
   private boolean isGoodMomentToStop() {
     return isBlocked() || (reader.isBetweenCommands() && client.session.queuedInMulti() < 0);
   }
 
-  /** Netty closes a channel that is read again after the end of its input. */
+  /** Sets auto-read, except after the end of input, when a read makes Netty close the channel. */
   private void setReading(boolean reads) {
     if (input != Input.ENDED) {
       channel.config().setAutoRead(reads || state != State.OPEN);
@@ -292,7 +287,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
   }
 
-  // ---- the session's calls ----
+  // ---- callbacks from the session ----
 
   @Override
   public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
@@ -340,7 +335,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       if (closedFor == CloseReason.BACKLOG) {
         writer.add(client.version, closedFor.lastError(), now());
       }
-      forgetUnanswered(); // it has not timed out; its client asks again at another balancer
+      forgetUnanswered(); // not a real timeout; the client retries at another balancer
       return;
     }
     wait = wait == Wait.INTERRUPTED ? Wait.NONE : wait;
@@ -350,7 +345,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     boolean large = bytes > Gate.SMALL_BYTES;
     boolean isDropped = large && !keepsReply(oldest, bytes);
     memory.endRepeatedRead();
-    // A second run would be out of order after a later command, and might escape client tracking.
+    // A retried read must not run after a later command, or bypass client tracking.
     boolean isLast = state == State.OPEN && !wasAheadOfReply && client.session.unanswered() == 0;
     if (isDropped && isLast && !oldest.mayBlock() && client.session.tracking().mode() == null) {
       writer.removeLast();
@@ -363,7 +358,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     records.answered(oldest, sent, bytes, now);
     if (large && !refused.holdsReplies()) {
-      writer.write(); // what the socket takes needs no memory
+      writer.write(); // bytes that the socket accepts need no reservation
     }
     if (large) {
       settle();
@@ -376,14 +371,14 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private boolean keepsReply(ReceivedCommand answered, long bytes) {
     long maxBytes = clients.spare().maxReplyBytes();
     if (bytes > maxBytes) {
-      Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // the writer has kept only this
+      Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // replaced the reply
       intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.words, error);
       return true;
     }
     return memory.tryKeepReply(bytes, answered.onlyReads()) || !answered.onlyReads();
   }
 
-  /** After TRYAGAIN, a library may send the later commands again, so none of them may write. */
+  /** Replaces a reply by an error. TRYAGAIN invites a resend, so no later command may write. */
   private Reply refuseReply() {
     boolean mayRepeat = client.session.refuseRestIfReadOnly();
     Reply error =
@@ -489,7 +484,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       return;
     }
     if (!reader.isEmpty()) {
-      reader.extendDeadline(now); // it is the balancer that does not read
+      reader.extendDeadline(now); // the balancer, not the client, is causing the delay
     }
     if (client.identity.isAdmitted()) {
       graceSinceNanos = now;
@@ -499,7 +494,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     memory.reportProgress();
     if (intake.waitsForLoan(now)) {
-      writer.extendDeadline(now); // the client may be stuck writing
+      writer.extendDeadline(now); // the client may be stuck writing while we wait for memory
     }
     boolean costly =
         intake.waitsForRoom()
@@ -551,7 +546,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     client.session.endInput();
   }
 
-  /** Closes after the replies that are ready. The commands behind them never run. */
+  /** Closes after sending the replies that are ready. Later commands are never executed. */
   private void quit() {
     finish(null);
     forgetUnanswered();

@@ -16,11 +16,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the port needs of its balancer.
+ * The balancer's services on which the Redis port depends.
  *
- * @param version Flotilla's
- * @param keys the number of sharded keys in the cluster, as last seen; it must not wait
- * @param membership null in a cluster without the group {@code meta}
+ * @param version Flotilla's version
+ * @param keys supplies the last known number of sharded keys in the cluster, and must not block
+ * @param membership the registry of balancers, or null if the cluster has no metadata group
  */
 public record RedisHost(
     KvService router,
@@ -37,7 +37,10 @@ public record RedisHost(
     return environment.ticker().nanoTime();
   }
 
-  /** Job queues refuse to run, or warn, unless their database says noeviction. */
+  /**
+   * Returns the {@code maxmemory-policy} for a database, derived from the quota that covers it. Job
+   * queue libraries refuse to run, or warn, unless it is {@code noeviction}.
+   */
   String evictionPolicy(int database) {
     return quotas
         .over(RedisKeys.prefix(database))
@@ -46,12 +49,17 @@ public record RedisHost(
         .orElse("noeviction");
   }
 
-  /** Whether the cluster stores what the commands of this level need. */
+  /**
+   * Returns whether the cluster has reached this feature level, the cluster-wide version that
+   * enables new storage formats.
+   */
   boolean hasLevel(int level) {
     return router.layout().level() >= level;
   }
 
-  /** Why commands cannot run without {@link #hasLevel}. */
+  /**
+   * Returns the error for a command whose feature level has not been reached, or is not known yet.
+   */
   Reply levelError(int level) {
     return !router.knowsLevel()
         ? Reply.error("TRYAGAIN the balancer has not reached the cluster yet")

@@ -25,14 +25,18 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
-/** The port's metrics. Commands are counted by their family, because there are some two hundred. */
+/**
+ * The metrics of the Redis port. Commands are counted by family (Redis's command group), because
+ * there are about two hundred of them. The batch metrics describe the engine, which runs batches of
+ * commands optimistically and retries them after conflicts.
+ */
 final class RedisMetrics implements EngineEvents {
   private static final Duration[] BUCKETS =
       DoubleStream.of(0.25, 0.5, 1, 2, 5, 10, 25, 50, 100, 250, 1_000, 5_000)
           .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
           .toArray(Duration[]::new);
 
-  /** Scripts can invent the codes of errors. */
+  /** Limits the number of distinct error codes, because scripts can return arbitrary ones. */
   private static final int MAX_ERROR_CODES = 128;
 
   private static final int MAX_CODE_LENGTH = 32;
@@ -56,7 +60,7 @@ final class RedisMetrics implements EngineEvents {
   final Counter conflicts;
   final Counter batches;
 
-  // For INFO.
+  // Statistics for the INFO command.
   final SortedMap<String, Long> errors = new ConcurrentSkipListMap<>();
   final AtomicInteger blocked = new AtomicInteger();
   final LongAdder answered = new LongAdder();
@@ -70,7 +74,10 @@ final class RedisMetrics implements EngineEvents {
   private final Map<Dropped, Counter> dropped = new EnumMap<>(Dropped.class);
   private final Timer durations;
   private final Counter runs;
+
+  /** Counts the times that a batch waited for an older batch's key reservation (a "claim"). */
   private final Counter yields;
+
   private final Counter splits;
   private final Map<RedisLimit, Counter> exceeded = new EnumMap<>(RedisLimit.class);
   private final Timer largeSucceeded;
@@ -112,7 +119,8 @@ final class RedisMetrics implements EngineEvents {
     conflicts = counter("conflicts", "Batches that began again because a key had changed.");
     yields = counter("yields", "Times that a batch waited for the claim of an older one.");
     splits = counter("splits", "Batches that a group refused, and that were tried in pieces.");
-    // Every series starts at 0, because the alert's increase() would miss a first refusal.
+    // Every series starts at 0, because PromQL's increase() would otherwise miss the first
+    // rejection.
     for (RedisLimit limit : RedisLimit.values()) {
       exceeded.put(
           limit,
@@ -148,8 +156,10 @@ final class RedisMetrics implements EngineEvents {
   }
 
   /**
-   * @param command null if it is unknown, or was refused unread
-   * @param rejected whether it did not run
+   * Records a command's reply and latency.
+   *
+   * @param command the command, or null if it is unknown or was rejected before it was decoded
+   * @param rejected whether the command was rejected without being executed
    */
   void answered(@Nullable PortCommand command, Reply reply, boolean rejected, long nanos) {
     Outcomes outcomes =

@@ -6,14 +6,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redis ports, of which there is at least one. Their options differ only in the address.
+ * The settings of the Redis ports, of which there is at least one. The ports' options differ only
+ * in the address.
  *
- * @param listen the main port's address, certificates, proxies and drain timeout; null = none
- * @param stale the options of the port for stale reads; null = none
- * @param sentinel the options of the Sentinel port, which needs the main port; null = none
+ * @param listen the main port's address, certificates, proxies and drain timeout, or null if that
+ *     port is disabled
+ * @param stale the options of the port for stale reads, or null if it is disabled
+ * @param sentinel the options of the Sentinel port, which requires the main port, or null if it is
+ *     disabled
  * @param anonymousSentinel whether the Sentinel port allows discovery without a token
- * @param maxConnections the limit for all ports together; one address may have a quarter, unless it
- *     is a trusted proxy
+ * @param maxConnections the limit for all ports together, of which one address may use a quarter
+ *     unless it is a trusted proxy
  * @param legacyInfo whether INFO reports memory and keys as release 0.5 did
  */
 public record RedisOptions(
@@ -35,7 +38,7 @@ public record RedisOptions(
     return Math.ceilDiv(RollCalls.staleBoundNanos(roundTripNanos), 1_000_000);
   }
 
-  /** The options of either port, for the settings that both share. */
+  /** Returns the options of an enabled port, for the settings that all ports share. */
   HttpOptions either() {
     return listen != null ? listen : Objects.requireNonNull(stale);
   }

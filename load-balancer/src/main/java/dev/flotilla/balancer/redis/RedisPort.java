@@ -40,19 +40,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens for Redis clients. The command engine is loaded when the first one connects, or at once
- * if there is a Sentinel port.
+ * The server that listens for Redis clients. The command engine is loaded lazily when the first
+ * client connects, or at startup if there is a Sentinel port.
  */
 public final class RedisPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RedisPort.class);
 
-  /** A connection that has stopped reading keeps one such buffer. */
+  /**
+   * The maximum size of a read buffer. A connection whose reading is paused retains one such
+   * buffer.
+   */
   private static final int MAX_READ_BYTES = 16 << 10;
 
-  /** Socket reads before other connections are served. One may hold a thousand commands. */
+  /**
+   * The number of socket reads before other connections are served. A single read may contain a
+   * thousand commands.
+   */
   private static final int READS_PER_TURN = 1;
 
-  /** With the system's default, finding a dead peer takes two hours. */
+  /**
+   * The idle time before TCP keepalive probes. With the system's default, detecting a dead peer
+   * takes two hours.
+   */
   private static final int KEEP_ALIVE_SECONDS = 60;
 
   private static final Duration CHECK_PAUSE = Duration.ofSeconds(1);
@@ -69,18 +78,25 @@ public final class RedisPort implements AutoCloseable {
 
   private final ScheduledFuture<?> checking;
 
-  /** Null until the first connection. */
+  /** The command service, or null until it has been loaded. */
   private volatile @Nullable CommandService service;
 
-  /** Null without a Sentinel port. It is set before {@link #service}. */
+  /**
+   * The Sentinel port's command service, or null if there is no such port. This field is set before
+   * {@link #service}.
+   */
   private volatile @Nullable CommandService sentinelService;
 
-  /** Null without a Sentinel port. */
+  /** The registry of balancers, or null if there is no Sentinel port. */
   private final @Nullable BalancerMembership membership;
 
+  /** Whether this balancer was on the minority side of a network partition at the last check. */
   private volatile boolean isolated;
 
-  /** Confined to the first loop. */
+  /**
+   * The result of loading the command service, or null before loading starts. Confined to the first
+   * event loop.
+   */
   private @Nullable CompletableFuture<CommandService> loading;
 
   private RedisPort(
@@ -120,10 +136,11 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /**
-   * Binds and serves.
+   * Binds the ports and starts serving.
    *
-   * @param loops share the connections; the first also accepts them, and runs the engine
-   * @throws IOException when the address cannot be bound; the message names it
+   * @param loops the event loops over which connections are distributed; the first also accepts
+   *     connections and runs the engine
+   * @throws IOException if an address cannot be bound; the message includes the address
    */
   public static RedisPort start(
       RedisOptions options, RedisHost host, List<CacheLoop> loops, MeterRegistry registry)
@@ -147,7 +164,7 @@ public final class RedisPort implements AutoCloseable {
             .handler(new AwaitCommands())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true)
-            // A client may end its side after its commands, as nc does, and still read the replies.
+            // A client may half-close after its commands, as nc does, and still read the replies.
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
@@ -170,8 +187,8 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /**
-   * Holds back the first connections until the commands are loaded. That happens on another thread,
-   * because other ports and nodes may share the loop.
+   * Delays the first connections until the command service is loaded. Loading runs on another
+   * thread, because other ports and nodes may share the event loop.
    */
   private final class AwaitCommands extends ChannelInboundHandlerAdapter {
 
@@ -200,7 +217,7 @@ public final class RedisPort implements AutoCloseable {
         context.fireChannelRead(accepted);
         context.channel().config().setAutoRead(true);
       } else {
-        accepted.unsafe().closeForcibly(); // it has no loop yet
+        accepted.unsafe().closeForcibly(); // not registered with an event loop yet
       }
     }
   }
@@ -222,8 +239,9 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /**
-   * Libraries try the next Sentinel after a closed connection, but many pass an error on to the
-   * application.
+   * Returns whether to close a new connection without a reply, because this balancer is partitioned
+   * or not yet ready to act as a Sentinel. Client libraries try the next Sentinel after a closed
+   * connection, but many pass an error reply on to the application.
    */
   private boolean turnsAway(PortKind kind) {
     return membership != null
@@ -259,7 +277,7 @@ public final class RedisPort implements AutoCloseable {
     return ((InetSocketAddress) listeners.getFirst().localAddress()).getPort();
   }
 
-  /** The open port that is last in the order of {@link PortKind}. */
+  /** Returns the number of the open port that comes last in the order of {@link PortKind}. */
   int lastPort() {
     return ((InetSocketAddress) listeners.getLast().localAddress()).getPort();
   }
@@ -288,15 +306,16 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /**
-   * Lets the ids of its connections begin at a random million. Behind a proxy, an id from another
-   * balancer, as in a REDIRECT, then gets an error instead of naming the wrong connection.
+   * Starts client ids at a random multiple of one million. Behind a proxy, an id from another
+   * balancer, as in CLIENT TRACKING REDIRECT, then causes an error instead of matching the wrong
+   * connection.
    */
   public RedisPort withRandomIds() {
     clients.skipIds(1_000_000L * host.environment().random().nextInt(1_000));
     return this;
   }
 
-  /** Takes no more commands, answers those that it has taken, and closes the connections. */
+  /** Stops accepting commands, answers the accepted ones, and closes the connections. */
   @Override
   public void close() {
     listeners.forEach(listener -> listener.close().awaitUninterruptibly());
@@ -304,7 +323,8 @@ public final class RedisPort implements AutoCloseable {
     channels
         .newCloseFuture()
         .awaitUninterruptibly(options.either().drain().toNanos(), TimeUnit.NANOSECONDS);
-    // A connection may outlive its channel, to run the commands of a client that has gone.
+    // A connection may outlive its channel, to finish the commands of a client that has
+    // disconnected.
     clients.closeAll().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     channels.close();
     checking.cancel(false);

@@ -4,16 +4,18 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the end of a pipeline of which a command was refused. The protocol does not mark it, and
- * its rest may still be on its way. So the error is held back until the client has stopped sending,
- * and what comes after that is a new pipeline.
+ * Detects the end of a Redis pipeline in which a command was rejected, so that the rest of that
+ * pipeline can be rejected too. RESP does not mark the end of a pipeline, and the remaining
+ * commands may still be in transit. The error reply is therefore delayed until the client stops
+ * sending, and later input counts as a new pipeline.
  */
 final class RefusedPipeline {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * A connection that many callers share never stops sending. After these ticks its errors leave,
-   * and its pipeline ends wherever a tick finds no command waiting or half arrived.
+   * Bounds the delay, because a connection that many callers share never stops sending. After this
+   * many ticks the errors are sent, and the pipeline ends at the first tick that finds no buffered
+   * or partly received command.
    */
   private static final int MAX_HELD_TICKS = 10;
 
@@ -25,7 +27,9 @@ final class RefusedPipeline {
   private long bytesAtLastTick;
 
   /**
-   * @param whenReleased runs when replies may leave again
+   * Creates the detector for one connection.
+   *
+   * @param whenReleased runs when replies may be sent again
    */
   RefusedPipeline(EventLoop loop, CommandReader reader, Runnable whenReleased) {
 

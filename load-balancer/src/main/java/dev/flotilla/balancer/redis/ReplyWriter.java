@@ -10,7 +10,10 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import java.nio.ByteBuffer;
 
-/** Sends a connection's replies. The socket gets one chunk at a time, so the rest is not copied. */
+/**
+ * Encodes and sends a Redis connection's replies. Only one chunk at a time is copied into a socket
+ * buffer, so the unsent remainder is not duplicated in memory.
+ */
 final class ReplyWriter implements ChannelFutureListener {
   private static final int CHUNK_BYTES = 64 << 10;
 
@@ -22,7 +25,7 @@ final class ReplyWriter implements ChannelFutureListener {
   private final Runnable whenReady;
   private final RespEncoder encoder = new RespEncoder();
 
-  /** The size of the chunk that the socket has not taken yet. */
+  /** The size of the chunk whose socket write is still in progress. */
   private int sendingBytes;
 
   private boolean writing;
@@ -30,7 +33,9 @@ final class ReplyWriter implements ChannelFutureListener {
   private long progressNanos;
 
   /**
-   * @param whenReady asks for another {@link #write}
+   * Creates the writer for one connection.
+   *
+   * @param whenReady schedules another call of {@link #write}
    */
   ReplyWriter(Channel channel, RedisClients clients, Runnable whenReady) {
 
@@ -39,7 +44,10 @@ final class ReplyWriter implements ChannelFutureListener {
     this.whenReady = whenReady;
   }
 
-  /** Returns the reply's size in memory. One that would never fit is replaced by an error. */
+  /**
+   * Queues a reply and returns its size in memory. A reply that exceeds the maximum size is
+   * replaced by an error.
+   */
   long add(RespVersion version, Reply reply, long nowNanos) {
     if (discarding) {
       return 0;
@@ -116,7 +124,7 @@ final class ReplyWriter implements ChannelFutureListener {
     }
   }
 
-  /** For how long the client has left its replies unread. */
+  /** Returns how long the client has left its replies unread. */
   long stalledNanos(long nowNanos) {
     return isEmpty() ? 0 : nowNanos - progressNanos;
   }
@@ -130,7 +138,7 @@ final class ReplyWriter implements ChannelFutureListener {
     return discarding;
   }
 
-  /** Nobody listens any more, so this drops the present replies and all later ones. */
+  /** Drops the queued replies and all later ones, because the client has disconnected. */
   void discard() {
     discarding = true;
     encoder.clear();

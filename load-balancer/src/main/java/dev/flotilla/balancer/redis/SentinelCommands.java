@@ -32,7 +32,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of the Sentinel port. Only FAILOVER asks the cluster, so discovery works during
+ * Implements the Redis Sentinel protocol, with which clients discover the balancer that currently
+ * serves a master name. Only FAILOVER contacts the cluster, so discovery keeps working during Raft
  * elections.
  */
 final class SentinelCommands {
@@ -50,7 +51,7 @@ final class SentinelCommands {
     this.replies = new SentinelReplies(membership);
   }
 
-  /** Returns the commands, and from now on publishes events to their subscribers. */
+  /** Starts publishing Sentinel events to subscribers, and returns the port's commands. */
   static LocalCommands start(RedisClients clients, BalancerMembership membership) {
     SentinelCommands commands = new SentinelCommands(clients, membership);
     commands.registerConnection();
@@ -60,7 +61,7 @@ final class SentinelCommands {
     return commands.local;
   }
 
-  /** The error that a command gets instead of running, or null. */
+  /** Returns the error with which the command is rejected, or null if it may run. */
   static @Nullable Reply refusal(RedisClient client, CommandSpec spec, List<ByteString> words) {
     boolean needsLogin = spec.has(CommandFlag.ADMIN);
     if (!(needsLogin ? client.identity.isAuthenticated() : client.identity.isAdmitted())) {
@@ -150,7 +151,8 @@ final class SentinelCommands {
           "Describes all masters.",
           (_, _) -> Reply.array(names().stream().map(replies::master).toList()));
     }
-    // Redisson would silently read from a listed replica, so the port for stale reads is not one.
+    // The port for stale reads is not listed as a replica, because Redisson would silently read
+    // from it.
     for (String word : List.of("REPLICAS", "SLAVES")) {
       addByName(word, "Returns no replicas.", _ -> Reply.EMPTY_ARRAY);
     }
@@ -186,7 +188,10 @@ final class SentinelCommands {
         (_, words) -> reply.apply(knownName(words)));
   }
 
-  /** Below level 7 the balancers do not register, and so could not agree on a master. */
+  /**
+   * Returns the master names. This fails below the feature level (the cluster-wide version) of
+   * release 0.6, where balancers do not register and so cannot agree on a master.
+   */
   private List<String> names() {
     if (!clients.host().hasLevel(Levels.V0_6)) {
       throw new CommandError(

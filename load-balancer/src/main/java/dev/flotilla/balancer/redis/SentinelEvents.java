@@ -15,13 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Tells Sentinel clients about changes of the balancers, and runs their SUBSCRIBE and UNSUBSCRIBE.
+ * Publishes Redis Sentinel events when a master name fails over to another balancer or a balancer
+ * joins. This class also implements SUBSCRIBE and UNSUBSCRIBE for the Sentinel port.
  */
 final class SentinelEvents {
   private final RedisClients clients;
   private final BalancerMembership membership;
 
-  /** The master names that have moved since this process started. */
+  /** The master names that have failed over since this process started. */
   private final Set<String> moved = new ConcurrentSkipListSet<>();
 
   SentinelEvents(RedisClients clients, BalancerMembership membership) {
@@ -67,14 +68,14 @@ final class SentinelEvents {
     List<Reply> pushes = new ArrayList<>(own.subscribe(patterns, names));
     pushes.addAll(own.missed(membership::master));
     if (isFirst) {
-      // Lettuce asks for the master only after an event, even when it has just reconnected.
+      // Lettuce looks up the master only after an event, even when it has just reconnected.
       moved.forEach(
           name -> pushes.addAll(own.messages("+reset-master", "master " + describe(name))));
     }
     return pushes;
   }
 
-  /** A command has one reply, so all pushes before the last are sent ahead of it. */
+  /** Pushes all messages but the last, and returns the last as the command's single reply. */
   private static Reply send(RedisClient client, List<Reply> pushes) {
     pushes.subList(0, pushes.size() - 1).forEach(client.connection::push);
     return pushes.getLast();
@@ -95,7 +96,10 @@ final class SentinelEvents {
     }
   }
 
-  /** Most libraries ask a Sentinel again only when their connection closes. */
+  /**
+   * Gracefully closes the main port's connections, because most client libraries query a Sentinel
+   * again only when their connection closes.
+   */
   private void drain() {
     var _ =
         clients.forEach(connection -> {

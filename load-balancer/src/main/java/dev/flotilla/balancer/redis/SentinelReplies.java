@@ -16,7 +16,10 @@ import java.util.stream.Stream;
  * none is a replica.
  */
 record SentinelReplies(BalancerMembership membership) {
-  /** The group {@code meta} decides a failover, so a single surviving balancer is enough. */
+  /**
+   * The reported quorum. The metadata group decides failovers, so a single surviving balancer is
+   * enough.
+   */
   private static final int QUORUM = 1;
 
   private static final int DOWN_AFTER_MILLIS = 1_000 * BalancerMembership.SENTINEL_LEASE_SECONDS;
@@ -29,7 +32,7 @@ record SentinelReplies(BalancerMembership membership) {
         address.substring(colon + 1));
   }
 
-  /** An address as events write it. */
+  /** Formats an address as {@code host port}, the form that Sentinel events use. */
   static String spaced(String address) {
     return String.join(" ", hostAndPort(address));
   }
@@ -69,8 +72,9 @@ record SentinelReplies(BalancerMembership membership) {
   }
 
   /**
-   * As in Redis, those that are down count too. Otherwise redis-py's {@code min_other_sentinels}
-   * would fail with one of them.
+   * Returns the other balancers that serve this master name. As in Redis, those that are down are
+   * included. Otherwise one failed balancer would break redis-py's {@code min_other_sentinels}
+   * check.
    */
   private List<BalancerRecord> otherSentinels(String name) {
     return membership.roster().all().stream()
@@ -116,7 +120,10 @@ record SentinelReplies(BalancerMembership membership) {
     return lines;
   }
 
-  /** The fields have Redis's order, because shell scripts pick them by line number. */
+  /**
+   * Returns the fields that masters and Sentinels have in common. The order matches Redis's,
+   * because shell scripts select fields by line number.
+   */
   private static Map<String, Object> instance(
       String name, String address, String runId, String flags) {
     Map<String, Object> fields = new LinkedHashMap<>();

@@ -17,11 +17,15 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * One connection's subscriptions at the Sentinel port. They bypass the cluster's Pub/Sub, so events
- * arrive while groups elect leaders, and no application can publish a false one.
+ * The subscriptions of one connection to the Redis Sentinel port. These subscriptions bypass the
+ * cluster's Pub/Sub, so events are delivered even during Raft elections, and applications cannot
+ * forge them.
  */
 final class SentinelSubscriptions {
-  /** Redis Sentinel has about fifty channels, with short names. */
+  /**
+   * The limit per connection, which is ample: Redis Sentinel has about fifty channels, all with
+   * short names.
+   */
   private static final int MAX_SUBSCRIPTIONS = 128;
 
   private static final int MAX_NAME_BYTES = 64;
@@ -29,14 +33,14 @@ final class SentinelSubscriptions {
   private final Set<ByteString> channels = new LinkedHashSet<>();
   private final Set<ByteString> patterns = new LinkedHashSet<>();
 
-  /** The masters that this connection was last told, by name. */
+  /** The master that was last reported to this connection, by master name. */
   private final Map<String, SentinelMaster> told = new LinkedHashMap<>();
 
   Subscriber.Counts counts() {
     return new Subscriber.Counts(channels.size(), patterns.size(), 0);
   }
 
-  /** Returns a confirmation for each name. */
+  /** Subscribes to channels or patterns, and returns a confirmation for each. */
   List<Reply> subscribe(boolean toPatterns, List<ByteString> names) {
     Set<ByteString> current = toPatterns ? patterns : channels;
     long added = names.stream().filter(name -> !current.contains(name)).count();
@@ -50,7 +54,10 @@ final class SentinelSubscriptions {
     return confirm(toPatterns ? "psubscribe" : "subscribe", names, current::add);
   }
 
-  /** Returns at least one confirmation. Without names, all subscriptions of that kind end. */
+  /**
+   * Unsubscribes from the given names, or from all channels or all patterns if there are none.
+   * Returns at least one confirmation.
+   */
   List<Reply> unsubscribe(boolean fromPatterns, List<ByteString> names) {
     Set<ByteString> current = fromPatterns ? patterns : channels;
     String kind = fromPatterns ? "punsubscribe" : "unsubscribe";
@@ -82,8 +89,9 @@ final class SentinelSubscriptions {
   }
 
   /**
-   * The messages of switches since this connection asked for a master. Jedis asks once and then
-   * subscribes, so it would never learn of a switch in between.
+   * Returns the messages for failovers that happened since this connection looked up a master.
+   * Jedis looks up the master once and then subscribes, so it would otherwise miss a failover in
+   * between.
    */
   List<Reply> missed(Function<String, SentinelMaster> masters) {
     return told.entrySet().stream()
@@ -96,8 +104,8 @@ final class SentinelSubscriptions {
   }
 
   /**
-   * The messages that announce a switch. node-redis reacts only to {@code +sdown}, and others only
-   * to {@code +switch-master}.
+   * Returns the messages that announce a failover. node-redis reacts only to {@code +sdown}, and
+   * other clients only to {@code +switch-master}.
    */
   List<Reply> messages(MasterSwitch change) {
     String from = change.name() + " " + SentinelReplies.spaced(change.from().getRedis());

@@ -36,12 +36,18 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** INFO and LATENCY. The figures are this balancer's, except for those of keys and quotas. */
+/**
+ * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
+ * except those about keys and quotas, which are cluster-wide.
+ */
 final class ServerInfo {
 
   private static final Set<String> SECTIONS_WITH_KEY_COUNTS = Set.of("Stats", "Keyspace");
 
-  /** What INFO needs to know of its client, because it runs on the engine loop. */
+  /**
+   * A snapshot of the client state that INFO needs. The reply is rendered on the command engine's
+   * event loop, which must not access the client.
+   */
   private record Viewer(int database, boolean readsStale, Predicate<KeyInterval> visibleSizes) {}
 
   private record Section(String title, boolean isDefault, BiConsumer<Viewer, Lines> fields) {}
@@ -79,7 +85,10 @@ final class ServerInfo {
           new Section("Cluster", true, (_, out) -> out.add("cluster_enabled", 0)),
           new Section("Keyspace", true, this::keyspace));
 
-  /** The counts at the last CONFIG RESETSTAT. Metrics share them, and never go back. */
+  /**
+   * The counter values at the last CONFIG RESETSTAT, which INFO subtracts. The counters themselves
+   * are shared with the metrics, and must never decrease.
+   */
   private Map<String, Long> countsAtReset = Map.of();
 
   ServerInfo(
@@ -261,7 +270,10 @@ final class ServerInfo {
     out.add("maxmemory_policy", host.evictionPolicy(client.database));
   }
 
-  /** Each answered write is on disk, so nothing is unsaved, as LASTSAVE says too. */
+  /**
+   * Adds the Persistence section. Every acknowledged write is on disk, so no unsaved changes are
+   * reported, consistent with LASTSAVE.
+   */
   private static void persistence(Lines out) {
     out.add("loading", 0)
         .add("async_loading", 0)
@@ -274,7 +286,7 @@ final class ServerInfo {
 
   private void stats(Lines out) {
     out.add("instantaneous_ops_per_sec", host.load().perSecond(CallerProtocol.REDIS));
-    // The evicted keys of a quota go with it.
+    // Clamps at 0, in case a cluster-wide count is lower than it was at the reset.
     counts()
         .forEach((field, count) ->
             out.add(field, Math.max(0, count - countsAtReset.getOrDefault(field, 0L))));

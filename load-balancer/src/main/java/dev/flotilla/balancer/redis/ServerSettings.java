@@ -36,7 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * CONFIG, WAIT and their relatives, which describe in Redis's terms how the cluster keeps its data.
+ * Implements CONFIG, ROLE, LASTSAVE, WAIT and WAITAOF, which describe the cluster's settings and
+ * durability in Redis's terms.
  */
 final class ServerSettings {
   private static final String MAX_MEMORY = "maxmemory";
@@ -106,7 +107,7 @@ final class ServerSettings {
         LOADING,
         STALE,
         CommandFlag.FAST);
-    // The engine runs LASTSAVE and WAIT, because scripts may call them.
+    // LASTSAVE and WAIT are registered as ordinary data commands, so that scripts can call them.
     local
         .table()
         .add(
@@ -136,7 +137,10 @@ final class ServerSettings {
             CommandTrait.NO_CLUSTER);
   }
 
-  /** Those that CONFIG SET cannot change. The limit of a value follows the cluster's. */
+  /**
+   * Returns the settings that CONFIG SET cannot change. {@code proto-max-bulk-len} reflects the
+   * cluster's value size limit.
+   */
   private SortedMap<String, String> fixedSettings() {
     SortedMap<String, String> fixed = new TreeMap<>(settings);
     fixed.put("proto-max-bulk-len", Integer.toString(host.gate().maxValueBytes()));
@@ -169,7 +173,10 @@ final class ServerSettings {
         memory.maxMemory(client.session.database(), client.identity.visibleSizes()));
   }
 
-  /** Applications set what they need when they start, and give up if that is refused. */
+  /**
+   * Implements CONFIG SET. Setting a fixed parameter to its current value succeeds, because
+   * applications apply their required settings at startup and fail if that is rejected.
+   */
   private CompletableFuture<Reply> set(RedisClient client, List<ByteString> pairs) {
     ByteString events = null;
     long trackedKeys = engine.get().trackedKeys().maxKeys();
@@ -255,7 +262,10 @@ final class ServerSettings {
     return Reply.array(Reply.ONE, followers());
   }
 
-  /** A write is answered once a majority has it, and nothing is known of the other voters. */
+  /**
+   * Returns the number of followers that are guaranteed to have each acknowledged write. A write is
+   * acknowledged once a majority has it, and nothing is known about the other voters.
+   */
   private Reply followers() {
     return Reply.integer(
         host.router().groups().stream()

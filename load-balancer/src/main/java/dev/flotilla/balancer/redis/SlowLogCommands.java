@@ -36,8 +36,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * SLOWLOG and its settings, for the Redis commands of all balancers. Users see their own entries.
- * Seeing others needs the privilege {@code OBSERVE}, and any change {@code OPERATE}.
+ * Implements SLOWLOG and its settings, covering the Redis commands of all balancers. Users see
+ * their own entries. Seeing other users' entries requires the privilege {@code OBSERVE}, and any
+ * change requires {@code OPERATE}.
  */
 final class SlowLogCommands {
   private static final String SLOWER_THAN = "slowlog-log-slower-than";
@@ -106,7 +107,7 @@ final class SlowLogCommands {
                 .toList());
   }
 
-  /** Libraries expect exactly these six fields. */
+  /** Formats an entry for SLOWLOG GET. Client libraries expect exactly these six fields. */
   private static Reply replyOf(SlowEntry entry, Permissions reader) {
     List<Reply> words = new ArrayList<>();
     for (String word : entry.getCommand().toUpperCase(Locale.ROOT).split(" ", 2)) {
@@ -132,7 +133,7 @@ final class SlowLogCommands {
         Reply.bulk(entry.getConnectionName()));
   }
 
-  /** A stored name without the prefix of its database. */
+  /** Strips the database prefix from a stored key. */
   private static ByteString inDatabase(ByteString stored) {
     int slash = RedisKeys.ROOT.size();
     while (slash < stored.size() && stored.byteAt(slash) != '/') {
@@ -141,7 +142,7 @@ final class SlowLogCommands {
     return stored.substring(Math.min(slash + 1, stored.size()));
   }
 
-  /** For CONFIG GET. */
+  /** Returns the slow log's settings for CONFIG GET. */
   Map<String, String> settings() {
     SlowSettings now = load.settings().current();
     return Map.of(

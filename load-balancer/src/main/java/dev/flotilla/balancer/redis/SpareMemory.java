@@ -12,16 +12,18 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Limits the memory that connections use beyond what admission control has granted. Thread-safe.
+ * Bounds the memory that Redis connections use beyond their reservations with admission control.
+ * Thread-safe.
  *
  * <ul>
- *   <li>Commands that have each arrived in part could wait for each other's memory forever. So some
- *       small ones, and one of any size, may finish on a <i>loan</i>. The others are not read
- *       meanwhile.
- *   <li>Replies exist before their size is known, so they become an <i>overdraft</i>. One that
- *       exceeds the limit of overdrafts gets a loan. If that is taken, a read drops its reply, and
- *       runs again in its turn. Other replies cannot be dropped, so the connections that use the
- *       most are closed, and those with NO-EVICT last.
+ *   <li>Partly received commands could deadlock by waiting for each other's memory. A limited
+ *       number of small commands, and one of any size, may therefore finish on a <i>loan</i>, a
+ *       permit to use unreserved memory. Reading of the other commands is paused meanwhile.
+ *   <li>A reply's size is known only once it exists, so any excess over the reservation is tracked
+ *       as an <i>overdraft</i>. A reply that would exceed the total overdraft limit needs a loan.
+ *       If none is available, a read drops its reply and is queued for a retry. Other replies
+ *       cannot be dropped, so the connections with the largest overdrafts are closed, and those
+ *       with CLIENT NO-EVICT last.
  * </ul>
  */
 final class SpareMemory {
@@ -37,13 +39,23 @@ final class SpareMemory {
   final MemoryLoans smallInputs;
   final MemoryLoans largeInput = new MemoryLoans(1);
 
-  /** A read gets one only if none is lent. The others are for replies that cannot be dropped. */
+  /**
+   * The loans for large replies. A read gets one only if no other connection holds any. The
+   * remaining loans are for replies that cannot be dropped.
+   */
   final MemoryLoans largeReply = new MemoryLoans(64);
 
-  /** The turn to run a read again. Its holder has the first right to {@link #largeReply}. */
+  /**
+   * The single permit to retry a read whose reply was dropped. The holder has priority for {@link
+   * #largeReply}.
+   */
   final MemoryLoans repeatedRead = new MemoryLoans(1);
 
+  /**
+   * The limits for large jobs (commands, scripts or MULTIs that exceed an ordinary transaction).
+   */
   final LargeJobOptions largeJobs;
+
   final InputLimits inputLimits;
 
   private final long maxBytes;
@@ -61,18 +73,24 @@ final class SpareMemory {
     return largeJobs.memoryBytes();
   }
 
-  /** Large overdrafts leave some room for small ones. */
+  /**
+   * Returns whether an additional overdraft fits. Large overdrafts must leave an eighth of the
+   * limit for small ones.
+   */
   synchronized boolean hasRoom(long bytes) {
     return usedBytes + bytes <= maxBytes - (bytes > SMALL_LOAN_BYTES ? maxBytes / 8 : 0);
   }
 
-  /** Records what a connection uses beyond its reservation. This may close it, or others. */
+  /**
+   * Records how much memory a connection uses beyond its reservation. This may close that
+   * connection or others.
+   */
   void setOverdraft(ConnectionMemory connection, long bytes) {
-    // Outside the monitor, because closing a connection calls back.
+    // Evicts outside the monitor, because closing a connection calls this method again.
     record(connection, bytes).forEach(ConnectionMemory::evict);
   }
 
-  /** Returns the connections that must be closed. */
+  /** Updates a connection's overdraft, and returns the connections that must be closed. */
   private synchronized List<ConnectionMemory> record(ConnectionMemory connection, long bytes) {
     List<ConnectionMemory> evicted = new ArrayList<>();
     Long before = bytes > 0 ? overdrafts.put(connection, bytes) : overdrafts.remove(connection);

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The subcommands of CLIENT for client-side caching. */
+/** Implements the subcommands of Redis's CLIENT for client-side caching. */
 final class TrackingCommands {
 
   private static final int MAX_PREFIXES = 1_024;
@@ -62,7 +62,9 @@ final class TrackingCommands {
     }
 
     /**
-     * @param present null while tracking is off
+     * Validates the options and returns the resulting tracking mode.
+     *
+     * @param present the connection's current mode, or null if tracking is off
      */
     TrackingMode mode(@Nullable TrackingMode present) {
       boolean broadcast = choices.contains(TrackingMode.Choice.BROADCAST);
@@ -223,7 +225,10 @@ final class TrackingCommands {
     return Reply.OK;
   }
 
-  /** The id of the connection that gets the invalidations; 0 = itself, -1 = tracking is off. */
+  /**
+   * Returns the id of the connection to which invalidations are redirected, 0 if they are not
+   * redirected, or -1 if tracking is off.
+   */
   static long redirectOf(RedisClient client) {
     Tracker.Redirect to = client.session.tracking().redirect();
     return client.session.tracking().mode() == null ? -1 : to == null ? 0 : to.id();

@@ -9,16 +9,29 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The threads of scripts and of large commands. A thread ends when it is idle. */
+/**
+ * The thread pools that run Redis scripts and large commands off the event loop. Idle threads are
+ * terminated.
+ *
+ * @param brief the pool for tasks that take a fraction of a second
+ * @param lengthy the pool for long-running tasks, so that they do not delay the short ones
+ */
 record WorkerThreads(ExecutorService brief, ExecutorService lengthy)
     implements Workers, AutoCloseable {
-  /** Far above the timeout of a read, so only a bug can exceed it. */
+  /**
+   * The maximum time that a worker waits for a read. This far exceeds the read's own timeout, so
+   * only a bug can reach it.
+   */
   private static final long MAX_WAIT_SECONDS = 300;
 
-  /** Each pool has at least two threads, so that one long script delays no other. */
+  /**
+   * Creates the pools. Each has at least two threads, so that one long script does not delay all
+   * others.
+   */
   static WorkerThreads start() {
     Runtime runtime = Runtime.getRuntime();
-    // A lengthy script may hold 64 MiB, and all of them should take a quarter of the heap at most.
+    // A long-running script may use 64 MiB, and together they should use at most a quarter of the
+    // heap.
     long fitting = runtime.maxMemory() / (256 << 20);
     return new WorkerThreads(
         pool(

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.sizes;
 
-/** Some keys, added up. */
+/** The count and total size of a set of keys, and how many of them have a TTL. */
 record Amount(long keys, long bytes, long keysWithTtl) {
   static final Amount NONE = new Amount(0, 0, 0);
 

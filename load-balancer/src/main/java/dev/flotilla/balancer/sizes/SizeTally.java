@@ -13,18 +13,20 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The sums of a walk so far, in bounded memory. Not thread-safe.
+ * Accumulates the results of a key size scan in bounded memory. Keys are grouped by sub-prefix, the
+ * part of the key up to a separator, which the protobuf messages call a folder. Not thread-safe.
  *
- * <p>The total, the keys outside folders and the largest keys are always exact. When there are too
- * many folders, the smaller half is forgotten. A folder that is met after that may have been
- * forgotten before, so its sums are lower bounds. It is ranked as if it had lost the most that any
- * folder has, so one with a large share of the bytes is never forgotten for good (lossy counting).
+ * <p>The grand total, the total of the keys without a sub-prefix, and the largest keys are always
+ * exact. Sub-prefixes use lossy counting: when there are too many, the smaller half is evicted. A
+ * sub-prefix that is added later may have been evicted before, so its totals are lower bounds.
+ * Eviction ranks it by its upper bound, so a sub-prefix with a large share of the bytes is never
+ * lost permanently.
  */
 final class SizeTally {
-  /** What the folders may take. */
+  /** The memory limit for the per-prefix entries. */
   static final int MAX_BYTES = 4 << 20;
 
-  /** About what a folder takes beside its name. */
+  /** The approximate memory of an entry, excluding its name. */
   private static final int FOLDER_BYTES = 192;
 
   private static final Comparator<SizedKey> LARGEST_FIRST =
@@ -33,8 +35,10 @@ final class SizeTally {
           .thenComparing(SizedKey::getKey, RangeOrder.BYTES);
 
   /**
-   * @param name without the walk's prefix
-   * @param lostBytes so many more may have been forgotten
+   * The totals of one sub-prefix.
+   *
+   * @param name the sub-prefix, relative to the scanned prefix
+   * @param lostBytes the maximum number of bytes by which evictions may have reduced the total
    */
   record Folder(ByteString name, Amount amount, long lostBytes) {
     long mostBytes() {
@@ -49,7 +53,7 @@ final class SizeTally {
   private Amount direct = Amount.NONE;
   private long heldBytes;
 
-  /** The most bytes that a forgotten folder has. */
+  /** An upper bound on the size of any evicted sub-prefix. */
   private long lostBytes;
 
   SizeTally(int maxLargest) {
@@ -101,12 +105,12 @@ final class SizeTally {
     return total;
   }
 
-  /** The keys that lie in no folder. */
+  /** Returns the totals of the keys that have no sub-prefix. */
   Amount direct() {
     return direct;
   }
 
-  /** The largest first. */
+  /** Returns the largest sub-prefixes, in descending order of size. */
   List<Folder> folders(int limit) {
     return folders.values().stream()
         .sorted(
@@ -120,7 +124,7 @@ final class SizeTally {
     return largest;
   }
 
-  /** A key must have more bytes than this to be among the largest. */
+  /** Returns the size that a key must exceed to be among the largest keys. */
   long largerThan() {
     return largest.isEmpty() || largest.size() < maxLargest ? 0 : largest.getLast().getBytes();
   }

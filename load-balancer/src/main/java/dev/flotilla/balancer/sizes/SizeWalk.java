@@ -13,25 +13,34 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** Which slots one request for sizes has counted, and which steps come next. Not thread-safe. */
+/**
+ * The progress of one scan that totals key sizes, slot by slot. A step is a request to one group
+ * for some of its slots, and a round is a set of concurrent steps. Not thread-safe.
+ */
 final class SizeWalk {
-  /** More than a group reads in one step. */
+  /** The maximum number of slots in a step, which is more than a group scans in one request. */
   private static final int MAX_STEP_SLOTS = 512;
 
-  /** Bounds the memory of a round's answers. */
+  /** The maximum number of groups in a round, which bounds the memory of the responses. */
   private static final int MAX_ROUND_GROUPS = 8;
 
   /**
-   * @param ranges ascending and apart; all their keys begin with the prefix
-   * @param depth the separators of a folder beyond the prefix
-   * @param largest how many of the largest keys to name
+   * The parameters of a scan.
+   *
+   * @param ranges the ascending, disjoint ranges to scan, all of whose keys begin with the prefix
+   * @param depth the number of separator-delimited key segments after the prefix by which keys are
+   *     grouped
+   * @param largest the number of largest keys to report
    */
   record Scope(ByteString prefix, List<KeyInterval> ranges, int depth, int largest) {}
 
   private final Scope scope;
   private final SizeTally tally;
 
-  /** Of the present range: the slots that are not finished, and where the begun ones go on. */
+  /**
+   * The unfinished slots of the current range. {@link #resumeKeys} has the positions within the
+   * partly scanned ones.
+   */
   private final BitSet slotsLeft = new BitSet();
 
   private final Map<Integer, ByteString> resumeKeys = new HashMap<>();
@@ -51,14 +60,14 @@ final class SizeWalk {
     return range == scope.ranges.size();
   }
 
-  /** From 0 to 1, by slots. */
+  /** Returns the fraction of slots that have been scanned, from 0 to 1. */
   double progress() {
     return isDone()
         ? 1
         : (range + 1 - (double) slotsLeft.cardinality() / Slots.COUNT) / scope.ranges.size();
   }
 
-  /** One step for each of some groups. No two have a slot in common. */
+  /** Returns the steps of the next round, at most one per group. The steps cover disjoint slots. */
   List<SizeStep> nextRound(SlotTable table) {
     Map<Integer, SizeStep.Builder> steps = new TreeMap<>();
     for (int slot = slotsLeft.nextSetBit(0); slot >= 0; slot = slotsLeft.nextSetBit(slot + 1)) {
@@ -88,7 +97,7 @@ final class SizeWalk {
         .setLargerThan(tally.largerThan());
   }
 
-  /** Takes the answer to a step of the last round. */
+  /** Adds the response to a step of the latest round. */
   void add(SizeStep step, SizeSums sums) {
     tally.add(sums);
     for (int slot : step.getSlotsList().subList(0, sums.getSlotsDone())) {

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Answers how many keys and bytes a prefix has, by folder. It counts only the keys that the caller
- * may read, and stops when the caller leaves.
+ * Serves {@code GET /api/sizes}, which reports the number and size of the keys under a prefix,
+ * grouped by sub-prefix. The scan counts only keys that the caller may read, and stops if the
+ * caller disconnects.
  */
 public final class SizesApi {
   private static final Logger log = LoggerFactory.getLogger(SizesApi.class);
@@ -46,7 +47,10 @@ public final class SizesApi {
   private final WalkTurns turns;
 
   /**
-   * @param floorPercent the share of the time that background work gets under load
+   * Creates the endpoint.
+   *
+   * @param floorPercent supplies the minimum percentage of time that background work gets under
+   *     load
    */
   public SizesApi(KvCalls calls, IntSupplier floorPercent) {
     this.calls = calls;
@@ -117,7 +121,10 @@ public final class SizesApi {
     return KvAnswer.Failed.notApplied(0, 0, FailureCode.FORBIDDEN, reason);
   }
 
-  /** The response begins with the first line, so that an early failure has its HTTP status. */
+  /**
+   * A request in progress. The response headers are delayed until the first line of output, so that
+   * an early failure gets a proper HTTP status.
+   */
   private final class Call implements WalkTurns.Observer {
     final SizeWalk walk;
     final CompletableFuture<WebResponse> response = new CompletableFuture<>();

@@ -9,13 +9,13 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The JSON of {@code /api/sizes}.
+ * Builds the JSON response of {@code /api/sizes}, in which sub-prefixes are called "folders".
  *
- * @param limit of the folders that are named
- * @param restricted whether keys are left out because the caller may not read them
+ * @param limit the maximum number of sub-prefixes to list
+ * @param restricted whether some keys are excluded because the caller may not read them
  */
 record SizesDocument(ByteString prefix, int limit, boolean restricted) {
-  /** Very long names end the list of folders early. */
+  /** The maximum total size of the listed sub-prefixes. The list is truncated at this size. */
   private static final int MAX_NAMES_BYTES = 512 << 10;
 
   ObjectNode of(SizeTally tally) {

@@ -21,13 +21,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a balancer's walks as background work. They take turns, one round at a time, and while
- * clients keep a group busy each round is followed by a rest. So any number of walks cost the nodes
- * no more than one. Thread-safe.
+ * Schedules a balancer's key size scans round-robin as background work. Only one round (a set of
+ * concurrent requests to different groups) runs at a time, and rounds are throttled while clients
+ * keep a group busy. Any number of scans therefore puts no more load on the nodes than a single
+ * scan. Thread-safe.
  */
 final class WalkTurns {
   interface Observer {
-    /** Called before each round. Returns why the walk must end, or null. */
+    /**
+     * Called before each round. Returns the failure with which to abort the scan, or null to
+     * continue.
+     */
     KvAnswer.@Nullable Failed beforeRound();
   }
 
@@ -37,7 +41,10 @@ final class WalkTurns {
   private final IntSupplier floorPercent;
   private final BackgroundBudget budget;
 
-  /** The first has its turn. The gate's memory limits their number. Guarded by itself. */
+  /**
+   * The unfinished scans, of which the head is running or scheduled. Admission control's memory
+   * limit bounds their number. Guarded by the queue's own monitor.
+   */
   private final Queue<Turn> turns = new ArrayDeque<>();
 
   private record Turn(
@@ -48,7 +55,9 @@ final class WalkTurns {
       CompletableFuture<Optional<KvAnswer.Failed>> end) {}
 
   /**
-   * @param floorPercent the share of the time that is left to the walks under load
+   * Creates a scheduler.
+   *
+   * @param floorPercent supplies the minimum percentage of time that scans get under load
    */
   WalkTurns(
       KvService service,
@@ -63,8 +72,11 @@ final class WalkTurns {
   }
 
   /**
-   * @param options of each step
-   * @return the failure, if there is one. Completing it ends the walk
+   * Queues a scan.
+   *
+   * @param options the options of each request to a group
+   * @return a future of the scan's failure, which is empty on success; completing the future
+   *     cancels the scan
    */
   CompletableFuture<Optional<KvAnswer.Failed>> run(
       SizeWalk walk, CallOptions options, Observer observer) {
@@ -122,7 +134,7 @@ final class WalkTurns {
         steps.stream()
             .map(step -> service.execute(new KvRequest.Sizes(step), turn.options))
             .toList();
-    // The answers come on an event loop, which the tally must not hold up.
+    // The responses arrive on an event loop, which aggregating them must not block.
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
         .thenRunAsync(
             () -> {

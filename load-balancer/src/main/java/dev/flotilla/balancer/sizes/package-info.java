@@ -1,10 +1,11 @@
 /**
- * Adds up the keys of a prefix, for {@code flotilla du} and the dashboard.
+ * A distributed scan that totals the number and size of the keys under a prefix, like Unix {@code
+ * du}, for {@code flotilla du} and the dashboard.
  *
- * <p>A {@link dev.flotilla.balancer.sizes.SizeWalk} remembers which slots it has counted, and asks
- * the owner of each other slot for short steps. The nodes keep nothing between steps. So a key that
- * exists throughout is counted once, also if its slot moves or its leader changes, but the sums are
- * no snapshot.
+ * <p>A {@link dev.flotilla.balancer.sizes.SizeWalk} tracks which slots it has counted, and scans
+ * the remaining ones with short requests to the groups that own them. The nodes keep no state
+ * between requests. A key that exists throughout the scan is therefore counted exactly once, even
+ * if its slot migrates or its leader changes, but the totals are not a point-in-time snapshot.
  */
 @NullMarked
 package dev.flotilla.balancer.sizes;

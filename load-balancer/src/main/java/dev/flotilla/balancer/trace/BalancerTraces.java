@@ -11,17 +11,21 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts traces if an endpoint is set. Until then, no class of OpenTelemetry is loaded. */
+/**
+ * Starts OpenTelemetry tracing if an OTLP endpoint is configured. Otherwise no OpenTelemetry class
+ * is loaded.
+ */
 public final class BalancerTraces {
   private static final Logger log = LoggerFactory.getLogger(BalancerTraces.class);
 
   private BalancerTraces() {}
 
   /**
-   * Wrong settings are logged, and the balancer serves without traces.
+   * Starts tracing if it is configured. Invalid settings are logged, and the balancer then runs
+   * without tracing.
    *
-   * @param groupNames gives a group's name for its id
-   * @return sends the last spans, and ends
+   * @param groupNames maps a group's id to its name
+   * @return an action that flushes the remaining spans and stops tracing
    */
   public static Runnable start(
       OperationRecorder recorder, String version, IntFunction<String> groupNames) {
@@ -48,7 +52,10 @@ public final class BalancerTraces {
   }
 
   /**
-   * @param settings gives the value for the name of a system property; empty = none
+   * Returns whether an endpoint is configured and tracing is not disabled.
+   *
+   * @param settings maps a system property's name to its value, or to an empty string if it is not
+   *     set
    */
   static boolean isWanted(UnaryOperator<String> settings) {
     boolean hasEndpoint =
@@ -114,7 +121,9 @@ public final class BalancerTraces {
     return property.toUpperCase(Locale.ROOT).replace('.', '_');
   }
 
-  /** As the SDK finds it. */
+  /**
+   * Looks up a setting as the SDK does: the system property first, then the environment variable.
+   */
   private static String setting(String property) {
     String variable = System.getenv(variable(property));
     return System.getProperty(property, variable == null ? "" : variable).strip();

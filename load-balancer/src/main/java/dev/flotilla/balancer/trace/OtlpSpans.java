@@ -22,9 +22,11 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** Makes a span of each sampled operation, with OpenTelemetry's SDK. */
+/** Creates a span for each sampled operation, and exports it with the OpenTelemetry SDK. */
 final class OtlpSpans implements OperationListener {
-  /** A receiver that hangs must not keep a balancer from stopping. */
+  /**
+   * The timeout for flushing spans at shutdown, so that an unresponsive collector cannot block it.
+   */
   private static final long LAST_SPANS_MILLIS = 500;
 
   private static final AttributeKey<String> SERVICE_NAME = AttributeKey.stringKey("service.name");
@@ -38,9 +40,11 @@ final class OtlpSpans implements OperationListener {
   private final IntFunction<String> groupNames;
 
   /**
-   * @param hasSampler whether the operator has chosen a sampler. Otherwise only callers sample,
-   *     because the SDK's default would trace every operation
-   * @throws RuntimeException when a setting is wrong
+   * Configures the SDK.
+   *
+   * @param hasSampler whether the operator has configured a sampler; if not, only operations that
+   *     the caller has sampled are traced, because the SDK's default would trace all of them
+   * @throws RuntimeException if a setting is invalid
    */
   OtlpSpans(String version, IntFunction<String> groupNames, boolean hasSampler) {
     this.hasSampler = hasSampler;
@@ -48,9 +52,10 @@ final class OtlpSpans implements OperationListener {
     this.sdk =
         AutoConfiguredOpenTelemetrySdk.builder()
             .disableShutdownHook()
-            // The default of the specification. That of Java's SDK is gRPC.
+            // Uses the specification's default protocol. The Java SDK would default to gRPC.
             .addPropertiesSupplier(() -> Map.of("otel.exporter.otlp.protocol", "http/protobuf"))
-            // The variables may be meant for applications too, which send more than traces.
+            // Overrides OTEL_ variables that may be shared with applications that export more than
+            // traces.
             .addPropertiesCustomizer(_ ->
                 Map.of(
                     "otel.metrics.exporter",

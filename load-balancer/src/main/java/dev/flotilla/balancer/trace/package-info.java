@@ -1,7 +1,9 @@
 /**
- * Traces. A protocol attaches the caller's {@link dev.flotilla.client.routing.TraceParent} to its
- * permit, unread. When an operation ends, its record becomes a span, which another thread sends. So
- * a request never waits for a receiver, and spans that find no room in the queue are dropped.
+ * Distributed tracing with OpenTelemetry. Each protocol attaches the caller's {@link
+ * dev.flotilla.client.routing.TraceParent}, unparsed, to the request's admission permit. Unlike in
+ * usual instrumentation, the span is created only when the operation ends, from the operation's
+ * record. A background thread exports the spans, so a request never waits for the collector, and
+ * spans are dropped if the export queue is full.
  */
 @NullMarked
 package dev.flotilla.balancer.trace;

@@ -35,15 +35,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refreshes the view of the cluster: once a second while there are watchers, every five seconds
- * otherwise, so that a new watcher also sees the last minutes.
+ * Polls the cluster's status and publishes it to watchers, which are the dashboard's event streams.
+ * Polling runs every second while there are watchers. Otherwise it runs every five seconds, so that
+ * a new watcher still gets the recent history.
  */
 public final class ClusterWatch implements AutoCloseable {
 
   static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   static final long IDLE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(StatusHistory.STEP_MILLIS);
 
-  /** Each watcher holds a thread and a connection. */
+  /** The maximum number of watchers, each of which occupies a thread and a connection. */
   static final int MAX_WATCHERS = 64;
 
   private final KvService service;
@@ -55,10 +56,15 @@ public final class ClusterWatch implements AutoCloseable {
   private final Consumer<ClusterEvent> audit;
   private final Feed feed = new Feed();
 
-  /** The layout's keys in {@code meta}; null until they are known. */
+  /**
+   * The latest copy of the metadata group's topology records, or null until one has been received.
+   */
   private volatile @Nullable MetaCopy recorded;
 
-  /** Parsed when a view needs it, because the keys change many times a second during moves. */
+  /**
+   * The parsed topology. It is parsed lazily, because the records change many times per second
+   * during slot migrations.
+   */
   private volatile @Nullable ClusterState state;
 
   private volatile Consumer<ClusterView> viewListener = _ -> {};
@@ -76,7 +82,9 @@ public final class ClusterWatch implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param meters creates meters, each reporting the traffic since its previous call
+   * Creates an instance.
+   *
+   * @param meters creates traffic meters, each of which reports the traffic since its previous call
    * @param audit receives the cluster events that this balancer observes
    */
   public ClusterWatch(
@@ -97,10 +105,13 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * The cluster, and this balancer's traffic, at one moment.
+   * The cluster's status and this balancer's traffic at one moment.
    *
-   * @param placement null while nobody watches, below level 4, and until {@code meta} has been read
-   * @param restarting the node that a rolling restart has taken; 0 = none
+   * @param placement the plan for placing replicas and leaders, or null if there are no watchers,
+   *     the metadata has not been read yet, or the feature level (the cluster-wide version) is
+   *     below that of release 0.3
+   * @param restarting the id of the node that a rolling restart is restarting, or 0 if there is
+   *     none
    */
   public record Snapshot(
       ClusterView cluster,
@@ -109,17 +120,25 @@ public final class ClusterWatch implements AutoCloseable {
       @Nullable PlacementReport placement,
       int restarting) {}
 
-  /** Passes each view to the listener too. There is one listener, set before the start. */
+  /**
+   * Sets the single listener that receives each polled view. This method must be called before
+   * {@link #start}.
+   */
   public void onView(Consumer<ClusterView> listener) {
     viewListener = listener;
   }
 
-  /** Adds these quotas to each view. Call it before the start. */
+  /**
+   * Sets the source of the quotas in each view. This method must be called before {@link #start}.
+   */
   public void showQuotas(Supplier<List<QuotaStatus>> source) {
     quotas = source;
   }
 
-  /** Adds these balancers to each view. Call it before the start. */
+  /**
+   * Sets the source of the balancers in each view. This method must be called before {@link
+   * #start}.
+   */
   public void showBalancers(Supplier<List<BalancerSummary>> source) {
     balancers = source;
   }
@@ -137,12 +156,12 @@ public final class ClusterWatch implements AutoCloseable {
         : PlacementSettings.of(known.placement()).backgroundPercent();
   }
 
-  /** Takes the newest copy of the layout's keys in {@code meta}. */
+  /** Updates the copy of the metadata group's topology records. */
   public void learn(MetaCopy copy) {
     recorded = copy;
   }
 
-  /** Asks the nodes now, through a monitor of the caller's. */
+  /** Fetches a fresh view from the nodes, using the given monitor. */
   public CompletableFuture<ClusterView> fetchView(ClusterMonitor through) {
     MetaCopy copy = recorded;
     ClusterState known = state;
@@ -155,19 +174,22 @@ public final class ClusterWatch implements AutoCloseable {
         .thenApply(view -> view.withQuotas(quotas.get()).withBalancers(balancers.get()));
   }
 
-  /** The progress of changes at the last poll; empty before {@code meta} has been read. */
+  /**
+   * Returns the progress of topology changes at the last poll, or empty before the metadata has
+   * been read.
+   */
   public synchronized Optional<Overview.Progress> progress() {
     return Optional.ofNullable(last)
         .map(snapshot -> snapshot.cluster().overview())
         .map(Overview::progress);
   }
 
-  /** The sites at the last poll. */
+  /** Returns the cluster's sites (geographic locations) as of the last poll. */
   public synchronized List<Site> sites() {
     return last == null ? List.of() : last.cluster().sites();
   }
 
-  /** Between the zones, at the last poll. */
+  /** Returns the round-trip times between the zones as of the last poll. */
   public synchronized List<SiteRoundTrip> roundTrips() {
     return last == null ? List.of() : last.cluster().roundTrips();
   }
@@ -215,7 +237,7 @@ public final class ClusterWatch implements AutoCloseable {
 
   /** A subscription; must be closed. */
   public final class Watcher implements AutoCloseable {
-    // Guarded by the watch.
+    // Guarded by the enclosing instance.
     private @Nullable Snapshot unseen;
     private long lastItem;
     private final List<StatusSample> past;
@@ -265,10 +287,10 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * Subscribes.
+   * Subscribes to updates.
    *
-   * @param lastItem id of the last feed item seen, 0 = none
-   * @return empty when there are too many watchers, or the watch is closed
+   * @param lastItem the id of the last event that the subscriber has seen, or 0 if there is none
+   * @return the subscription, or empty if there are too many watchers or this object is closed
    */
   public Optional<Watcher> watch(long lastItem) {
     Watcher watcher;
@@ -277,8 +299,8 @@ public final class ClusterWatch implements AutoCloseable {
       if (closed || watchers.size() >= MAX_WATCHERS) {
         return Optional.empty();
       }
-      // The first watcher gets no snapshot yet, because the last one is old. A new one follows at
-      // once.
+      // The first watcher does not get the last snapshot, which is stale. A new poll starts
+      // immediately.
       isFirst = watchers.isEmpty();
       watcher =
           new Watcher(

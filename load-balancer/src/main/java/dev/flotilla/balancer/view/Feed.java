@@ -8,25 +8,30 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The last {@value #MAX_ITEMS} events. An event that several nodes report, such as a change of
- * members, is kept once. Thread-safe.
+ * The last {@value #MAX_ITEMS} cluster events, for the dashboard. An event that several nodes
+ * report, such as a membership change, is stored only once. Thread-safe.
  */
 public final class Feed {
   /**
-   * @param id ascending, specific to this balancer
+   * An event with its sequence number.
+   *
+   * @param id an ascending number that is local to this balancer
    */
   public record Item(long id, ClusterEvent event) {}
 
   static final int MAX_ITEMS = 200;
 
-  /** The limit per severity, so that routine deletions evict neither a flush nor other events. */
+  /**
+   * The maximum number of mass deletion events per severity, so that routine deletions evict
+   * neither a database flush nor other events.
+   */
   static final int MAX_DELETIONS = 24;
 
   private final Deque<Item> items = new ArrayDeque<>();
   private final Set<String> identities = new HashSet<>();
   private long lastId;
 
-  /** Returns false for a duplicate. */
+  /** Adds an event, or returns false if it is a duplicate. */
   synchronized boolean add(ClusterEvent event) {
     if (!identities.add(identity(event))) {
       return false;
@@ -51,8 +56,8 @@ public final class Feed {
   }
 
   /**
-   * Items with a larger id, ascending. An id higher than the last one is from before a restart of
-   * this balancer; then all items are returned.
+   * Returns the items with a larger id, in ascending order. An id above the latest one must predate
+   * a restart of this balancer, so all items are returned for it.
    */
   synchronized List<Item> after(long id) {
     long seen = id > lastId ? 0 : id;
@@ -64,7 +69,8 @@ public final class Feed {
   }
 
   /**
-   * Identifies duplicates: several nodes report a change of members with the same text and term.
+   * Returns the key by which events are deduplicated. Several nodes report a membership change with
+   * the same text and term.
    */
   private static String identity(ClusterEvent event) {
     return event.kind() == ClusterEvent.Kind.MEMBERS

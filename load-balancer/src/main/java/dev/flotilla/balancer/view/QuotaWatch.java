@@ -22,8 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The quotas as this balancer knows them. While there are any, it asks the groups for their use
- * once a second, and tells one of them how many writes the Redis port has refused. Thread-safe.
+ * This balancer's view of the storage quotas, each of which limits the bytes under a key prefix.
+ * While any quota exists, this class polls the groups for its usage once per second, and reports to
+ * one group how many writes the Redis port has rejected. Thread-safe.
  */
 public final class QuotaWatch implements AutoCloseable {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -46,7 +47,8 @@ public final class QuotaWatch implements AutoCloseable {
   private boolean closed;
 
   /**
-   * A quota's counter starts again when the quota is removed and set anew, but its total does not.
+   * The evictions under one prefix. The counter resets when the quota is removed and created again,
+   * but the total keeps growing.
    */
   private record Evictions(long counter, long total) {
     Evictions followedBy(Evictions next) {
@@ -65,12 +67,14 @@ public final class QuotaWatch implements AutoCloseable {
     return survey;
   }
 
-  /** As of the last poll, ascending by prefix. It never waits. */
+  /**
+   * Returns the quotas' status as of the last poll, sorted by prefix. This method does not block.
+   */
   public List<QuotaStatus> last() {
     return last;
   }
 
-  /** The bytes that each quota still accepts as of the last poll, by its prefix. */
+  /** Returns the bytes that each quota can still accept as of the last poll, keyed by prefix. */
   public Map<ByteString, Long> room() {
     Map<ByteString, Long> room = new LinkedHashMap<>();
     last.forEach(quota ->
@@ -80,7 +84,10 @@ public final class QuotaWatch implements AutoCloseable {
     return room;
   }
 
-  /** The keys that quotas under this prefix have evicted, including quotas that are removed now. */
+  /**
+   * Returns the number of keys evicted by quotas under this prefix, including quotas that have
+   * since been removed.
+   */
   public synchronized long evictedKeysUnder(String prefix) {
     return evictionsByPrefix.entrySet().stream()
         .filter(quota -> quota.getKey().startsWith(prefix))
@@ -88,7 +95,7 @@ public final class QuotaWatch implements AutoCloseable {
         .sum();
   }
 
-  /** The quota whose prefix the name begins with. */
+  /** Returns the quota that covers the given key or prefix. */
   public Optional<Quota> over(ByteString name) {
     return quotas.stream().filter(quota -> name.startsWith(quota.getPrefix())).findFirst();
   }
@@ -101,7 +108,7 @@ public final class QuotaWatch implements AutoCloseable {
         .anyMatch(its -> its.startsWith(prefix) || prefix.startsWith(its));
   }
 
-  /** Takes the newest copy of the layout's keys in {@code meta}. */
+  /** Updates the quota definitions from the latest copy of the metadata group's records. */
   public void learn(MetaCopy copy) {
     MetaCopy.Entry entry = copy.entries().get(StateKeys.QUOTAS);
     synchronized (this) {
@@ -120,14 +127,19 @@ public final class QuotaWatch implements AutoCloseable {
     poll();
   }
 
-  /** Counts writes that no group has seen. */
+  /**
+   * Counts writes that this balancer rejected because of a quota without sending them to a group.
+   */
   public synchronized void countRefused(ByteString prefix, int writes) {
     if (over(prefix).isPresent()) {
       unreported.merge(prefix, writes, Integer::sum);
     }
   }
 
-  /** Parsed when it is needed, because the layout changes many times a second during moves. */
+  /**
+   * Returns the cluster state. It is parsed lazily, because the metadata changes many times per
+   * second during slot migrations.
+   */
   private synchronized ClusterState state() {
     MetaCopy copy = Objects.requireNonNull(newest);
     if (parsed == null || parsed.revision() != copy.revision()) {
@@ -160,7 +172,10 @@ public final class QuotaWatch implements AutoCloseable {
         });
   }
 
-  /** A report that is lost is not repeated, because it may have arrived. */
+  /**
+   * Sends the counts of rejected writes to a group. A failed report is not retried, because it may
+   * have been applied.
+   */
   private void reportRefusals(ClusterState state) {
     Tick.Builder tick = Tick.newBuilder();
     synchronized (this) {
@@ -170,7 +185,8 @@ public final class QuotaWatch implements AutoCloseable {
     }
     if (tick.getRefusedCount() > 0) {
       ByteString command = Command.newBuilder().setTick(tick).build().toByteString();
-      // A group without slots may be removed before anybody has read its counters again.
+      // Uses the owner of slot 0, because a group without slots may be removed before its counters
+      // are read again.
       var _ = groups.command(state.slots().groupOf(0), command, INTERVAL_NANOS);
     }
   }

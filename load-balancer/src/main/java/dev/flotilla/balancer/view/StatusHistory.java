@@ -14,7 +14,10 @@ final class StatusHistory {
   /** Allows for jitter in the polling interval. */
   private static final long TOLERANCE_MILLIS = 500;
 
-  /** A cluster that takes longer to serve after the balancer's start has had an outage. */
+  /**
+   * The startup grace period. If the cluster needs longer than this to start serving, the history
+   * shows that time as an outage.
+   */
   static final long START_MILLIS = 60_000;
 
   private final Supplier<Traffic> traffic;
@@ -22,6 +25,8 @@ final class StatusHistory {
   private boolean hasServed;
 
   /**
+   * Creates an empty history.
+   *
    * @param traffic returns the traffic since its previous call
    */
   StatusHistory(Supplier<Traffic> traffic) {
@@ -32,7 +37,7 @@ final class StatusHistory {
   void add(long atMillis, Diagnosis diagnosis) {
     if (!hasServed && diagnosis.isServing()) {
       hasServed = true;
-      // The wait for the first leaders is no outage.
+      // Discards the samples from the initial leader elections, which are not an outage.
       if (!samples.isEmpty() && atMillis - samples.getFirst().atMillis() <= START_MILLIS) {
         samples.clear();
       }
@@ -52,7 +57,7 @@ final class StatusHistory {
     samples.addLast(StatusSample.of(atMillis, traffic.get(), diagnosis));
   }
 
-  /** Oldest first. */
+  /** Returns the samples, oldest first. */
   List<StatusSample> samples() {
     return List.copyOf(samples);
   }

@@ -6,11 +6,11 @@ import dev.flotilla.control.cluster.Finding;
 import java.util.List;
 
 /**
- * One sample of the status history.
+ * One sample of the dashboard's status history.
  *
- * @param traffic since the previous sample
- * @param lost names of groups that took no writes
- * @param endangered names of groups that took writes but had warnings
+ * @param traffic the traffic since the previous sample
+ * @param lost the names of the groups that could not accept writes
+ * @param endangered the names of the groups that accepted writes but had warnings
  */
 public record StatusSample(
     long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {

@@ -7,10 +7,11 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traffic through this balancer since the previous measurement; rates are per second.
+ * The traffic through this balancer since the previous measurement. Rates are per second.
  *
- * @param latency null when no request was answered
- * @param callers what callers have sent to all balancers in that time, before anything was merged
+ * @param latency the latency percentiles, or null if no request completed
+ * @param callers the operations that clients sent to all balancers in that time, counted before any
+ *     batching
  */
 public record Traffic(
     Map<String, Double> perOp,
@@ -29,13 +30,13 @@ public record Traffic(
     byGroup = Map.copyOf(byGroup);
   }
 
-  /** Of the callers' operations; null when there were none. */
+  /** Returns the latency of client operations at all balancers, or null if there were none. */
   public @Nullable Latency callersLatency() {
     NavigableMap<Double, Double> counts = LatencyBuckets.cumulative(callers.latencies());
     return counts.isEmpty() || counts.lastEntry().getValue() == 0 ? null : Latency.of(counts);
   }
 
-  /** Per second. */
+  /** Request rates per second. */
   public record Rates(double reads, double writes, double failed) {
     public static final Rates NONE = new Rates(0, 0, 0);
 

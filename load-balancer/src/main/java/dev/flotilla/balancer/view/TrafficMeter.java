@@ -70,10 +70,12 @@ public final class TrafficMeter implements Supplier<Traffic> {
     double failed = 0;
     for (Counter failures : registry.find("flotilla_balancer_failures").counters()) {
       if (tag(failures, "code").equals("wrong_type")) {
-        continue; // an answer like any other, which the key browser gets for each collection
+        // Not a real failure: the dashboard's key browser gets this response for every collection.
+        continue;
       }
       double rate = growth(failures) / seconds;
-      // Only the balancer itself calls meta, and at a start it does so before there is a leader.
+      // Excludes the metadata group, which only the balancer itself calls, even at startup before
+      // there is a leader.
       failed += tag(failures, "group").equals(GroupView.META) ? 0 : rate;
       byGroup.merge(tag(failures, "group"), new Rates(0, 0, rate), Rates::plus);
     }
@@ -81,7 +83,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
     for (Counter retried : registry.find("flotilla_balancer_retries").counters()) {
       retries += growth(retried) / seconds;
     }
-    counts.keySet().retainAll(seen); // groups are removed
+    counts.keySet().retainAll(seen); // drops the counters of removed groups
     seen.clear();
     return new Traffic(
         perOp, byGroup, failed, retries, inFlight.getAsInt(), latency(), callers.get());

@@ -1,6 +1,7 @@
 /**
- * Data for the dashboard: the cluster's status, the event feed and this balancer's traffic, now and
- * for the last 30 minutes. Has no HTTP, socket, clock or thread of its own.
+ * The read model of the dashboard: the cluster's status, its event log and this balancer's traffic,
+ * both current and for the last 30 minutes. This package does not depend on HTTP, and its I/O,
+ * clock and threads are all injected.
  */
 @NullMarked
 package dev.flotilla.balancer.view;

@@ -23,13 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a group's history once for all watchers, restricted to the key range that spans all
- * watches. The cost of an event depends only on the watchers that match it.
+ * Tails a group's history of key changes, and fans the events out to watchers. A single read serves
+ * all watchers, and is restricted to the key range that spans them. The cost of an event depends
+ * only on the watchers that match it.
  *
- * <p>A watcher that starts in the past or falls behind uses separate catch-up reads, so slow
+ * <p>A watcher that starts at an old revision or falls behind uses separate catch-up reads, so slow
  * watchers need no queue. The number of concurrent catch-up reads is limited.
  *
- * <p>All methods must be called on the loop, except {@link #reach}.
+ * <p>All methods except {@link #reach} must be called on the event loop.
  */
 public final class EventFeed {
   private static final Logger log = LoggerFactory.getLogger(EventFeed.class);
@@ -44,7 +45,7 @@ public final class EventFeed {
 
   private static final long MAX_REACH_NANOS = 1_000_000_000L;
 
-  /** Watchers of the same interval get the same events. */
+  /** The watchers of one key interval, which all receive the same events. */
   private static final class WatcherSet {
     final KeyInterval interval;
     final Set<Watcher> watchers = new LinkedHashSet<>();
@@ -57,7 +58,7 @@ public final class EventFeed {
 
   private final HistoryReader history;
 
-  /** See {@link #ofShard}. */
+  /** Whether the feed waits for new events with a separate small query. See {@link #ofShard}. */
   private final boolean smallPolls;
 
   private final TaskLoop loop;
@@ -90,14 +91,15 @@ public final class EventFeed {
   private final RecentEvents recent = new RecentEvents();
   private long term;
 
-  /** The feed of a keyspace. */
+  /** Creates the feed of a group that stores etcd's keys. */
   public EventFeed(MvccService service, int group, TaskLoop loop) {
     this(service, group, loop, false);
   }
 
   /**
-   * The feed of a group with slots. A node may lead many of them, so it waits with small queries,
-   * which leave the places for large answers to lists.
+   * Creates the feed of a group that stores sharded keys. A node may lead many such groups, so the
+   * feed long-polls with small queries. This leaves the limited concurrency for large responses
+   * available for key listings.
    */
   static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
     return new EventFeed(service, group, loop, true);
@@ -111,7 +113,10 @@ public final class EventFeed {
     this.live = new IntervalIndex<>(loop.environment().random());
   }
 
-  /** All events before this revision have been given to the live watchers. */
+  /**
+   * Returns the feed's position. All events before this revision have been delivered to the
+   * watchers that are caught up.
+   */
   public long nextRevision() {
     return cursor.next();
   }
@@ -210,8 +215,8 @@ public final class EventFeed {
   }
 
   /**
-   * After a bug, going on could skip events. So all watchers fail, and their clients begin again at
-   * their own positions.
+   * Runs a unit of the feed's work. Continuing after an unexpected exception could skip events, so
+   * all watchers are then failed, and their clients resume from their own positions.
    */
   private void step(PeriodicTask.Work work) {
     boolean done = false;
@@ -269,7 +274,7 @@ public final class EventFeed {
     term = Math.max(term, batch.term());
     long from = nextRevision();
     boolean previous = withPrevious;
-    // Advanced before any callback, so that a watcher added by one catches up on these events.
+    // Advances the cursor first, so that a watcher that a callback adds catches up on these events.
     cursor = batch.cursor();
     recent.add(from, nextRevision(), batch.events(), previous, readScope);
     pauseOutsideScope(from);
@@ -323,6 +328,8 @@ public final class EventFeed {
   }
 
   /**
+   * Delivers events to the matching watchers that are caught up.
+   *
    * @param from the feed's position before these events
    * @param previous whether the events include previous values
    */
@@ -335,7 +342,7 @@ public final class EventFeed {
             interested.add(set);
           };
       if (event.hasMovedIn()) {
-        live.forEach(add); // the marker of a move concerns all keys
+        live.forEach(add); // a slot migration marker concerns all watchers
       } else {
         live.find(event.getKv().getKey(), add);
       }

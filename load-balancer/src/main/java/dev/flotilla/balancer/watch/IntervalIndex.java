@@ -8,9 +8,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the intervals that contain a key without looking at the others. It is a treap: a search
- * tree by start, balanced by random priorities, in which each node stores the largest end key of
- * its subtree.
+ * An interval tree that finds all key intervals containing a given key. The tree is a treap ordered
+ * by interval start, in which each node also stores the largest end key of its subtree.
  */
 final class IntervalIndex<V> {
   private static final class Node<V> {
@@ -20,7 +19,7 @@ final class IntervalIndex<V> {
     @Nullable Node<V> left;
     @Nullable Node<V> right;
 
-    /** The largest end key in this subtree; null = unbounded. */
+    /** The largest end key in this subtree, or null if it is unbounded. */
     @Nullable ByteString maxEnd;
 
     Node(KeyInterval interval, V value, int priority) {
@@ -35,7 +34,9 @@ final class IntervalIndex<V> {
   private @Nullable Node<V> root;
 
   /**
-   * @param random for priorities, so that chosen intervals cannot unbalance the tree
+   * Creates an empty index.
+   *
+   * @param random the source of priorities, so that adversarial intervals cannot unbalance the tree
    */
   IntervalIndex(RandomGenerator random) {
     this.random = random;
@@ -53,7 +54,7 @@ final class IntervalIndex<V> {
     return null;
   }
 
-  /** The interval must not be there yet. */
+  /** Adds an interval, which must not already be present. */
   void add(KeyInterval interval, V value) {
     root = add(root, new Node<>(interval, value, random.nextInt()));
   }

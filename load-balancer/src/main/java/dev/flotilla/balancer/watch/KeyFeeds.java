@@ -20,7 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * One change feed per KV group, shared by all watches. A group is read only while it has watchers.
+ * Serves watches on sharded keys from one change feed per group, which all watches of the balancer
+ * share. A group's history is read only while it has watchers.
  */
 public final class KeyFeeds implements AutoCloseable {
   private final MvccService service;
@@ -28,10 +29,13 @@ public final class KeyFeeds implements AutoCloseable {
   private final KeyWatches watches;
   private final RouterEnvironment.Cancellable following;
 
-  /** By group. Accessed only on the loop. */
+  /** The feeds by group id. Accessed only on the event loop. */
   private final Map<Integer, EventFeed> feeds = new HashMap<>();
 
   /**
+   * Creates an instance.
+   *
+   * @param layouts provides the current groups and slot assignment
    * @param loop a serial executor
    */
   public KeyFeeds(
@@ -45,18 +49,21 @@ public final class KeyFeeds implements AutoCloseable {
             _ -> loop.execute(() -> feeds.keySet().retainAll(layouts.layout().kvGroups())));
   }
 
-  /** The groups whose histories the feeds read. */
+  /** Returns the service through which the feeds read the groups' histories. */
   public MvccService service() {
     return service;
   }
 
-  /** See {@link KeyWatches#watch}. */
+  /** Creates a watch on the shared feeds. See {@link KeyWatches#watch}. */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return watches.watch(range, from, listener);
   }
 
-  /** A watch whose events the groups filter. It does not widen what the shared feeds read. */
+  /**
+   * Creates a watch whose events are filtered by the groups. Such a watch does not widen the key
+   * range that the shared feeds read.
+   */
   public KeyWatch watch(
       KeyInterval range,
       Optional<WatchPosition> from,

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the feed's newest events. A watcher that is slightly behind catches up from it without
- * a request to the group.
+ * A cache of the newest events of a group's change feed. A watcher that is slightly behind catches
+ * up from the cache without a request to the group.
  */
 final class RecentEvents {
   private static final int MAX_BYTES = 8 << 20;
@@ -18,15 +18,17 @@ final class RecentEvents {
   /** Estimated memory overhead per event. */
   private static final int EVENT_BYTES = 200;
 
-  /** Batches are searched linearly. */
+  /** The maximum number of batches, which bounds the cost of the linear search. */
   private static final int MAX_BATCHES = 1_000;
 
   /** Limit per delivery, because clients limit message sizes. A single batch may exceed it. */
   private static final int MAX_DELIVERY_BYTES = 1 << 20;
 
   /**
-   * @param from the revision after the previous batch
-   * @param next the revision after the last one that is complete in this batch
+   * The events from one read of the history.
+   *
+   * @param from the first revision covered
+   * @param next the revision after the last one that this batch covers completely
    * @param previous whether the events include previous values
    * @param scope the key range covered
    */
@@ -34,9 +36,9 @@ final class RecentEvents {
       long from, long next, List<Event> events, boolean previous, KeyInterval scope, long bytes) {}
 
   /**
-   * Events that a watcher has missed.
+   * The events that a watcher has missed.
    *
-   * @param next its new position
+   * @param next the watcher's position after these events
    */
   record Missed(List<Event> events, long next) {}
 

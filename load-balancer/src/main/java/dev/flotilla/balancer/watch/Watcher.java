@@ -5,8 +5,8 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * A subscriber to the events of a key interval. It has no queue, only a position in the history.
- * All methods are called on the {@link EventFeed}'s loop.
+ * A subscriber to the change events of a key interval. A watcher has no queue, only a position in
+ * the group's history. All methods are called on the {@link EventFeed}'s event loop.
  */
 public abstract class Watcher {
   enum State {
@@ -63,8 +63,8 @@ public abstract class Watcher {
   protected abstract boolean take(List<Event> events, long upTo);
 
   /**
-   * Called after {@link #take} or the feed threw and the watcher was removed. Must notify the
-   * client.
+   * Called after the watcher was removed because {@link #take} or the feed threw an exception. The
+   * implementation must notify the client.
    */
   protected abstract void failed();
 

@@ -1,4 +1,7 @@
-/** Reads each group's history once and distributes it to the watchers of all protocols. */
+/**
+ * Change feed fan-out. Each group's history of key changes is read once per balancer, and
+ * distributed to the watchers of all protocols.
+ */
 @NullMarked
 package dev.flotilla.balancer.watch;
 

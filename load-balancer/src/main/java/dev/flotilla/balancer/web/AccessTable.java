@@ -17,8 +17,9 @@ import org.springframework.web.util.pattern.PathPattern;
 import org.springframework.web.util.pattern.PathPatternParser;
 
 /**
- * Who may call what. A path or method that is not listed reaches no handler. Paths are matched with
- * the patterns that Spring's own routing uses, so the two cannot read a path differently.
+ * The required privilege and body size limit of each HTTP endpoint that Spring serves. A path or
+ * method that is not listed never reaches a handler. Paths are matched with the same patterns as in
+ * Spring's routing, so the two cannot interpret a path differently.
  */
 final class AccessTable {
   private static final int SMALL_BODY = 4 << 10;
@@ -71,16 +72,24 @@ final class AccessTable {
           rule("GET", "/api/access", ADMIN, 0),
           rule("POST", "/api/access", ADMIN, LARGE_BODY));
 
-  /** For a request that is only told that its path or method does not exist. */
+  /** The policy for a request to an unlisted path or method, which never reaches a handler. */
   static final RequestPolicy UNLISTED = rule("", "", ANYONE, 0);
 
+  /**
+   * The access rule of one endpoint.
+   *
+   * @param level the privilege that the caller needs
+   * @param admitted whether a request counts against the limit on data operations in flight
+   */
   record Rule(String method, PathPattern path, Level level, boolean admitted, int maxBodyBytes)
       implements RequestPolicy {}
 
   private final List<Rule> rules = new ArrayList<>();
 
   /**
-   * @param routes bring their own rules
+   * Creates the table.
+   *
+   * @param routes additional routes, each of which defines its own rule
    */
   AccessTable(List<Route> routes) {
     for (Route route : routes) {
@@ -103,7 +112,7 @@ final class AccessTable {
     return PathPatternParser.defaultInstance.parse(path);
   }
 
-  /** The rules of a path, one for each method. */
+  /** Returns the rules that match a path, one for each method. */
   List<Rule> of(PathContainer path) {
     return rules.stream().filter(rule -> rule.path.matches(path)).toList();
   }

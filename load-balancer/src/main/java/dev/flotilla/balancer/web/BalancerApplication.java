@@ -32,8 +32,8 @@ import org.springframework.web.server.adapter.WebHttpHandlerBuilder;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The Spring Boot application. It names its beans instead of scanning for them, and uses no
- * auto-configuration: both would search the class path at every start.
+ * The Spring Boot configuration of the balancer's HTTP API. Beans are imported explicitly, because
+ * component scanning and auto-configuration would both search the class path at every start.
  */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableWebFlux
@@ -85,13 +85,19 @@ class BalancerApplication implements WebFluxConfigurer {
     resolvers.addCustomResolver(new WebRequestResolver());
   }
 
-  /** Each route has one format, whatever {@code Accept} says. */
+  /**
+   * Disables content negotiation. Each route has a single format, regardless of the {@code Accept}
+   * header.
+   */
   @Override
   public void configureContentTypeResolver(RequestedContentTypeResolverBuilder resolvers) {
     resolvers.fixedResolver(MediaType.ALL);
   }
 
-  /** Controllers parse bodies themselves, strictly, so only encoders are needed. */
+  /**
+   * Registers only encoders, because controllers parse request bodies themselves with stricter
+   * rules.
+   */
   @Override
   public void configureHttpMessageCodecs(ServerCodecConfigurer codecs) {
     codecs.registerDefaults(false);

@@ -26,13 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which requests go to Spring, and starts its context. It loads no class of Spring before
- * that. Thread-safe.
+ * Decides which HTTP requests Spring handles, and starts the Spring context lazily. No Spring class
+ * is loaded before then. Thread-safe.
  */
 public final class BalancerWeb implements WebApplication, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerWeb.class);
 
-  /** The paths that bypass Spring. The package's text has the measurement behind each. */
+  /** The paths that bypass Spring for speed. The package documentation has the measurements. */
   private static final Set<String> DIRECT_PATHS = Set.of("/request", "/v1/kv/{key}", "/api/write");
 
   private final WebServices services;
@@ -45,7 +45,9 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   private final CompletableFuture<RunningApplication> application = new CompletableFuture<>();
 
   /**
-   * @param threads runs handlers that block
+   * Assembles the routes.
+   *
+   * @param threads the executor for blocking handlers
    */
   public BalancerWeb(WebServices services, Executor threads) {
     this.services = services;
@@ -80,7 +82,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     return routes;
   }
 
-  /** All that is served, as in {@code GET /api/status}. */
+  /** Returns all endpoints, in the form {@code GET /api/status}. */
   public List<String> endpoints() {
     return Stream.concat(
             direct.all().stream().map(route -> route.method() + " " + route.path()),
@@ -103,7 +105,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     return start().thenComposeAsync(_ -> application.join().handle(request), request.loop());
   }
 
-  /** Starts the context unless it has been started. The future completes when it runs. */
+  /** Starts the Spring context if necessary. The future completes when the context is running. */
   public CompletableFuture<?> start() {
     if (startClaimed.compareAndSet(false, true)) {
       Thread.ofPlatform().name("spring-start").daemon().start(this::run);
@@ -122,7 +124,10 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     }
   }
 
-  /** Does not wait for a context that is starting; that one closes when it has started. */
+  /**
+   * Closes the Spring context. If it is still starting, this method returns immediately, and the
+   * context is closed once it has started.
+   */
   @Override
   public void close() {
     if (startClaimed.compareAndSet(false, true)) {

@@ -22,8 +22,9 @@ import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 
 /**
- * A connection's request as Spring sees it. It shows no cookies and no certificate: only the gate
- * reads credentials, and handlers get the caller from it.
+ * Adapts a request of the balancer's own HTTP server to Spring. Cookies and certificates are not
+ * exposed, because only admission control reads credentials, and handlers get the authenticated
+ * caller from it.
  */
 final class ConnectionRequest extends AbstractServerHttpRequest {
   private static final String URI_PUNCTUATION = "-._~!$&'()*+,;=:@/?";
@@ -42,7 +43,8 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
   }
 
   private static HttpHeaders headers(IncomingRequest incoming) {
-    // Responses are always whole (RFC 9110, section 14.2); Spring would cut static resources.
+    // Ignores Range, as RFC 9110 section 14.2 allows. Spring would otherwise serve partial static
+    // resources.
     incoming.head().headers().remove(HttpHeaders.RANGE);
     return new HttpHeaders(new Netty4HeadersAdapter(incoming.head().headers()));
   }
@@ -50,13 +52,14 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
   private static URI uri(IncomingRequest incoming) {
     String path = incoming.path();
     String query = incoming.query();
-    // A target that is no path matches no route.
+    // A request target that is not an absolute path is rewritten so that it matches no route.
     String target = path.startsWith("/") ? path : "//" + path;
     return URI.create("http://balancer" + escaped(query == null ? target : target + "?" + query));
   }
 
   /**
-   * Escapes what callers send as it is and {@link URI} refuses, such as a bar or a lone percent.
+   * Percent-encodes characters that clients send unescaped but {@link URI} rejects, such as {@code
+   * |} or a stray {@code %}.
    */
   private static String escaped(String target) {
     StringBuilder text = new StringBuilder(target.length());
@@ -79,7 +82,10 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
     return at < text.length() && HexFormat.isHexDigit(text.charAt(at));
   }
 
-  /** See {@link IncomingRequest#admit}. */
+  /**
+   * Passes the request through admission control and reads its body. See {@link
+   * IncomingRequest#admit}.
+   */
   CompletableFuture<WebRequest> admit(RequestPolicy policy) {
     return incoming
         .admit(policy)
@@ -89,7 +95,7 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
         });
   }
 
-  /** Empty until the request has been admitted. */
+  /** Returns the body, which is empty until the request has been admitted. */
   @Override
   public Flux<DataBuffer> getBody() {
     return Flux.defer(() -> Flux.just(DefaultDataBufferFactory.sharedInstance.wrap(body)));

@@ -21,7 +21,10 @@ import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Turns what Spring writes into the {@link WebResponse} that the connection sends. */
+/**
+ * Adapts Spring's response API to the {@link WebResponse} that the balancer's own HTTP server
+ * sends.
+ */
 final class ConnectionResponse extends AbstractServerHttpResponse {
   private final CompletableFuture<WebResponse> response;
 
@@ -34,7 +37,7 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
     return ServerHttpResponseDecorator.getNativeResponse(exchange.getResponse());
   }
 
-  /** Sends a finished response, without the status and headers that were set here. */
+  /** Sends a prebuilt response, ignoring any status and headers that were set on this object. */
   Mono<Void> send(WebResponse finished) {
     return Mono.fromRunnable(() -> response.complete(finished));
   }
@@ -54,12 +57,18 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
     return stream(Flux.from(parts).concatMap(Flux::from));
   }
 
-  /** From here on the connection handles failures: the caller sees a truncated response. */
+  /**
+   * Starts a streamed response. The connection handles any later failure, which the client sees as
+   * a truncated response.
+   */
   private Mono<Void> stream(Flux<? extends DataBuffer> body) {
     return send(head().stream(contentType(), out -> copy(body, out)));
   }
 
-  /** Asks for one part at a time, so a slow reader slows the source. */
+  /**
+   * Copies the body by requesting one buffer at a time, so that a slow client exerts backpressure
+   * on the source.
+   */
   private static void copy(Flux<? extends DataBuffer> body, OutputStream out) throws IOException {
     try (Stream<? extends DataBuffer> parts = body.toStream(1)) {
       for (Iterator<? extends DataBuffer> next = parts.iterator(); next.hasNext(); ) {

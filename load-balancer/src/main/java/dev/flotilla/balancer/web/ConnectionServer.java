@@ -10,8 +10,9 @@ import org.springframework.boot.web.server.reactive.ReactiveWebServerFactory;
 import org.springframework.http.server.reactive.HttpHandler;
 
 /**
- * Spring Boot's embedded server, on the balancer's connections. The port opens before the context
- * and closes by itself, so there is nothing to start or stop here.
+ * Presents the balancer's own HTTP server to Spring Boot as its embedded server. The port is opened
+ * before the Spring context and closed independently of it, so there is nothing to start or stop
+ * here.
  */
 final class ConnectionServer implements ReactiveWebServerFactory, WebServer {
   private volatile @Nullable HttpHandler handler;
@@ -36,7 +37,7 @@ final class ConnectionServer implements ReactiveWebServerFactory, WebServer {
   @Override
   public void stop() {}
 
-  /** Spring's value for a server that has no port of its own. */
+  /** Returns -1, which is Spring's value for a server that does not listen on a port. */
   @Override
   public int getPort() {
     return -1;

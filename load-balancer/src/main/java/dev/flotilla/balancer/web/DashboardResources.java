@@ -24,7 +24,7 @@ import org.springframework.web.util.pattern.PathPatternParser;
 import reactor.core.publisher.Mono;
 
 /**
- * The dashboard's files and the OpenAPI description, as static resources from the class path.
+ * Serves the dashboard's files and the OpenAPI description as static resources from the class path.
  * Browsers revalidate with ETags.
  */
 final class DashboardResources implements WebFluxConfigurer, WebFilter {
@@ -33,12 +33,12 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
   private static final PathPattern PAGE = PathPatternParser.defaultInstance.parse("/");
   private static final PathPattern FILES = PathPatternParser.defaultInstance.parse(UI + "**");
 
-  /** The other addresses of the one document, whose script shows the page that they name. */
+  /** The client-side routes of the single-page application, which all serve {@code index.html}. */
   private static final Pattern PAGES =
       Pattern.compile(
           "/ui/(load|slow|groups|nodes|keys|sizes|etcd|backups|access|events|api|api\\.html)");
 
-  /** Other names are refused before the class path is searched. */
+  /** The valid file paths. Any other path is rejected before the class path is searched. */
   private static final Pattern FILE =
       Pattern.compile("/ui/(vendor/)?[\\w-]{1,40}(\\.\\w{1,8}){0,3}");
 
@@ -94,7 +94,7 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
     }
   }
 
-  /** Serves the pages, and adds the headers that protect them. */
+  /** Maps page paths to {@code index.html}, and adds the security headers. */
   @Override
   public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
     String path = exchange.getRequest().getPath().value();
@@ -111,7 +111,7 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
     headers.set("X-Content-Type-Options", "nosniff");
     headers.set("Referrer-Policy", "no-referrer");
     if (!isPage && !path.contains(".")) {
-      // Spring takes the type from the extension, and a licence has none.
+      // Spring derives the content type from the file extension, which licence files lack.
       exchange
           .getResponse()
           .beforeCommit(() -> Mono.fromRunnable(() -> headers.setContentType(text("text/plain"))));

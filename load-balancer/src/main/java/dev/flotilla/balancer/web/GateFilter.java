@@ -15,7 +15,10 @@ import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Mono;
 
-/** Takes every request through the gate, under its rule in the {@link AccessTable}. */
+/**
+ * Passes every request that Spring handles through admission control, using the request's rule in
+ * the {@link AccessTable}.
+ */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class GateFilter implements WebFilter {
   private static final String ADMITTED = WebRequest.class.getName();
@@ -26,7 +29,7 @@ final class GateFilter implements WebFilter {
     this.table = table;
   }
 
-  /** The request of an exchange that has passed this filter. */
+  /** Returns the admitted request of an exchange that has passed this filter. */
   static WebRequest admitted(ServerWebExchange exchange) {
     return exchange.getRequiredAttribute(ADMITTED);
   }

@@ -17,9 +17,9 @@ import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.publisher.Mono;
 
 /**
- * Data routes and probes as router functions.
+ * Exposes the balancer's data routes and health probes to Spring as router functions.
  *
- * @param threads runs handlers that block
+ * @param threads the executor for blocking handlers
  */
 record MountedRoutes(List<Route> all, Executor threads) {
 

@@ -12,7 +12,10 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebExceptionHandler;
 import reactor.core.publisher.Mono;
 
-/** Answers every failure with a problem document that says whether the request took effect. */
+/**
+ * Converts every failure to an RFC 9457 problem document, which states whether the request may have
+ * taken effect.
+ */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class ProblemHandler implements WebExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(ProblemHandler.class);

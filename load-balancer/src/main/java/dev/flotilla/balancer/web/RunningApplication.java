@@ -16,7 +16,7 @@ import org.springframework.boot.web.server.reactive.context.AnnotationConfigReac
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.AbstractEnvironment;
 
-/** A started {@link BalancerApplication}. */
+/** The running Spring context of the {@link BalancerApplication}. */
 final class RunningApplication implements AutoCloseable {
   private final ConfigurableApplicationContext context;
   private final ConnectionServer server;
@@ -26,15 +26,15 @@ final class RunningApplication implements AutoCloseable {
     this.server = context.getBean(ConnectionServer.class);
   }
 
-  /** Blocks until the context runs. */
+  /** Starts the context, and blocks until it is running. */
   static RunningApplication start(
       WebServices services, KvCalls calls, List<Route> routes, Executor threads) {
     SpringApplication application = new SpringApplication(BalancerApplication.class);
     application.setWebApplicationType(WebApplicationType.REACTIVE);
     application.setApplicationContextFactory(
         ApplicationContextFactory.of(AnnotationConfigReactiveWebServerApplicationContext::new));
-    // The cluster file holds all settings. A stray application.properties or SPRING_ variable must
-    // not change a balancer, and the process owns logging and shutdown.
+    // All settings come from the cluster's configuration file, so a stray application.properties or
+    // SPRING_ variable must have no effect. The balancer also manages logging and shutdown itself.
     application.setEnvironment(new AbstractEnvironment() {});
     application.setListeners(List.of());
     application.setRegisterShutdownHook(false);

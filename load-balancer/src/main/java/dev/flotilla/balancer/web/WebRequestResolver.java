@@ -6,7 +6,10 @@ import org.springframework.web.reactive.BindingContext;
 import org.springframework.web.reactive.result.method.SyncHandlerMethodArgumentResolver;
 import org.springframework.web.server.ServerWebExchange;
 
-/** Gives controller methods the admitted {@link WebRequest}, with its caller, permit and body. */
+/**
+ * Resolves controller parameters of type {@link WebRequest}, which provides the authenticated
+ * caller, the admission permit and the body.
+ */
 final class WebRequestResolver implements SyncHandlerMethodArgumentResolver {
 
   @Override

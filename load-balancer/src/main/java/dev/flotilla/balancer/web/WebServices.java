@@ -6,7 +6,10 @@ import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.routing.request.KvService;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
-/** The parts of a balancer that its web uses. They exist before Spring's context and outlive it. */
+/**
+ * The balancer's services that the HTTP layer uses. These are created before the Spring context and
+ * outlive it.
+ */
 public record WebServices(
     KvService service,
     Gate gate,

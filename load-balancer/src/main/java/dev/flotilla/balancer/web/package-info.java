@@ -1,25 +1,27 @@
 /**
- * The balancer's web as a Spring Boot application on WebFlux.
+ * A Spring Boot application on WebFlux that serves the balancer's HTTP API and dashboard.
  *
  * <pre>
- * HttpConnection ─► BalancerWeb ─► GateFilter ─► controllers of the package operator
- *       │                          (AccessTable)  router functions for data routes and probes
- *       │                                         static resources of the dashboard
- *       └─► direct data routes                    ProblemHandler for every error
+ * HttpConnection ─► BalancerWeb ─► AdmissionFilter ─► controllers of the package operator
+ *       │                          (AccessTable)      router functions for data routes and probes
+ *       │                                             static resources of the dashboard
+ *       └─► direct data routes                        ProblemHandler for every error
  * </pre>
  *
- * <p><b>The server.</b> Spring Boot runs on the balancer's own Netty connections, through {@link
- * dev.flotilla.balancer.web.ConnectionServer}. One connection may carry requests for both paths,
- * and both need its limits on memory and on slow callers.
+ * <p><b>Server.</b> Instead of a standard embedded server, Spring Boot uses the balancer's own
+ * Netty connections, through {@link dev.flotilla.balancer.web.ConnectionServer}. One connection may
+ * carry requests both for Spring and for the direct routes, and both need the connection's limits
+ * on memory and on slow clients.
  *
- * <p><b>The start.</b> The port opens before the context, which starts on a thread of its own when
- * the first request needs it, or soon after the cluster is ready. Until it runs, the connections
- * call the handlers of data routes and probes themselves, so no write and no probe waits for it.
+ * <p><b>Startup.</b> The port opens before the Spring context, which starts on a separate thread
+ * when the first request needs it, or soon after the cluster is ready. Until the context is
+ * running, connections call the handlers of data routes and probes directly, so writes and probes
+ * never wait for Spring.
  *
- * <p><b>Direct routes.</b> A data route bypasses Spring only where that is at least a fifth faster.
- * The table has the balancer's processor time per request in microseconds, without the JIT's
- * threads. One process served each route both ways in turns, to wrk with 32 connections, in front
- * of three nodes on a busy machine with two cores.
+ * <p><b>Direct routes.</b> A data route bypasses Spring only if that is at least 20% faster. The
+ * table shows the balancer's CPU time per request in microseconds, excluding the JIT compiler's
+ * threads. One process served each route alternately both ways, to wrk with 32 connections, in
+ * front of three nodes on a busy machine with two cores.
  *
  * <pre>
  * route                         direct   Spring   served
@@ -31,7 +33,8 @@
  * POST /v1/kv:batch, 100 puts      645      640   by Spring
  * </pre>
  *
- * Watches and {@code /v1/layout} are called rarely, so Spring serves them unmeasured.
+ * Watches and {@code /v1/layout} are requested rarely, so they were not measured and Spring serves
+ * them.
  */
 @NullMarked
 package dev.flotilla.balancer.web;

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the admission of a call whose JSON Web Token has an unknown key, until the issuer's keys
- * have been read again.
+ * Delays the admission of a gRPC call whose JSON Web Token is signed with an unknown key, until the
+ * issuer's keys have been refreshed.
  */
 record AwaitJwtKeys(AccessControl access, Network network) implements ServerInterceptor {
   private static final Metadata.Key<String> TOKEN =
@@ -42,15 +42,16 @@ record AwaitJwtKeys(AccessControl access, Network network) implements ServerInte
   }
 
   /**
-   * Keeps a call's events until it has started. They are few, because no message arrives before the
-   * service asks for it. Runs on the call's event loop.
+   * Buffers a call's events until the call has started. The buffer stays small, because no message
+   * arrives before the service requests it. Runs on the call's event loop.
    */
   private static final class Delayed<Q> extends Listener<Q> {
     private final Queue<Consumer<Listener<Q>>> events = new ArrayDeque<>();
     private @Nullable Listener<Q> service;
 
     void start(Listener<Q> started) {
-      // An event may cause the next one, which must wait its turn.
+      // Delivering an event may trigger another one, which must be queued behind the earlier
+      // events.
       while (!events.isEmpty()) {
         events.remove().accept(started);
       }

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What the headers of a call say, if {@link DirectCalls} can answer it. */
+/**
+ * The parsed HTTP/2 headers of an etcd call that is eligible for {@link DirectCalls}, the fast path
+ * that bypasses grpc-java.
+ */
 record CallHead(
     SmallCall.Method<?> method,
     @Nullable String token,
@@ -22,7 +25,10 @@ record CallHead(
     boolean needsLeader,
     @Nullable TraceParent trace) {
 
-  /** Reads the headers of ordinary calls. Whatever is unusual or wrong is left to gRPC. */
+  /**
+   * Parses the headers of ordinary calls. Calls with unusual or invalid headers are left to
+   * grpc-java.
+   */
   static final class Reader {
     private static final AsciiString GRPC_PROTO = AsciiString.cached("application/grpc+proto");
     private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
@@ -41,7 +47,7 @@ record CallHead(
       }
     }
 
-    /** Null = the call is for gRPC. */
+    /** Returns the parsed headers, or null if grpc-java must handle the call. */
     @Nullable CallHead read(Http2Headers headers) {
       CharSequence path = headers.path();
       SmallCall.Method<?> method = path == null ? null : byPath.get(AsciiString.of(path));

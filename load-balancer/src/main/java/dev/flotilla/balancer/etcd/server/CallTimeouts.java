@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers DEADLINE_EXCEEDED to the calls that gRPC reads. gRPC itself only resets their streams,
- * which a proxy reports as a cancellation. Runs on the connection's event loop.
+ * Sends DEADLINE_EXCEEDED when a call that grpc-java handles times out. grpc-java itself only
+ * resets the stream, which a proxy reports as a cancellation. Runs on the connection's event loop.
  */
 final class CallTimeouts {
   static final AsciiString HEADER = AsciiString.cached("grpc-timeout");
@@ -24,7 +24,7 @@ final class CallTimeouts {
   private static final int MAX_DIGITS = 8;
   private static final long MAX_AMOUNT = 99_999_999;
 
-  /** gRPC gets this much more time, so that it does not end the call first. */
+  /** The time added to the timeout that grpc-java sees, so that it does not end the call first. */
   private static final long GRACE_MILLIS = 250;
 
   private final Http2ConnectionHandler grpc;
@@ -33,7 +33,9 @@ final class CallTimeouts {
   private final Http2Connection.PropertyKey timer;
 
   /**
-   * @param calls gRPC's own listener
+   * Creates the timeout handler of one connection.
+   *
+   * @param calls grpc-java's own frame listener
    */
   CallTimeouts(Http2ConnectionHandler grpc, Http2FrameListener calls, GrpcFrames answers) {
     this.grpc = grpc;
@@ -42,7 +44,10 @@ final class CallTimeouts {
     this.timer = grpc.connection().newKey();
   }
 
-  /** Parses up to eight digits and a unit; -1 if the text is anything else. */
+  /**
+   * Parses a {@code grpc-timeout} value of up to eight digits and a unit. Returns -1 for any other
+   * text.
+   */
   static long nanos(@Nullable CharSequence timeout) {
     if (timeout == null || timeout.length() < 2 || timeout.length() > MAX_DIGITS + 1) {
       return -1;
@@ -67,7 +72,10 @@ final class CallTimeouts {
     };
   }
 
-  /** Takes over the timeout of a call, before gRPC gets its headers. */
+  /**
+   * Starts the call's timer and extends the timeout in its headers. This must happen before
+   * grpc-java receives the headers.
+   */
   void start(ChannelHandlerContext context, Http2Stream stream, Http2Headers headers) {
     long nanos = nanos(headers.get(HEADER));
     if (nanos < 0 || stream.getProperty(timer) != null) {
@@ -90,7 +98,10 @@ final class CallTimeouts {
     }
   }
 
-  /** Trailers cannot pass data that the client does not take, so gRPC resets such a stream. */
+  /**
+   * Fails a call that has timed out. If flow control is holding back data, the trailers could not
+   * overtake it, so the stream is left for grpc-java to reset.
+   */
   private void end(ChannelHandlerContext context, Http2Stream stream) {
     if (!stream.state().localSideOpen()
         || stream.isResetSent()

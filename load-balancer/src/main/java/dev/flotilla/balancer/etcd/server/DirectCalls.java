@@ -27,13 +27,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the small calls of one gRPC connection straight from their HTTP/2 frames. It takes a call
- * only if its headers and its whole request arrive in one read. Every other frame goes to gRPC,
- * which also keeps the connection's limits, flow control and shutdown. Runs on the connection's
- * event loop.
+ * A fast path that serves the small unary etcd calls of one connection directly from their HTTP/2
+ * frames, bypassing grpc-java. A call qualifies only if its headers and its whole request arrive in
+ * one socket read. All other frames go to grpc-java, which also remains responsible for the
+ * connection's limits, flow control and shutdown. Runs on the connection's event loop.
  */
 final class DirectCalls extends Http2FrameListenerDecorator {
-  /** Calls of one read whose headers have come and whose request has not. */
+  /**
+   * The maximum number of calls in one socket read whose headers have arrived but whose request has
+   * not.
+   */
   private static final int MAX_HELD = 128;
 
   private record Held(
@@ -48,7 +51,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
   private final GrpcFrames answers;
   private final CallTimeouts timeouts;
 
-  /** A stream has its permit under this key until it is answered. */
+  /** The stream property that holds a call's admission permit until the response is written. */
   private final Http2Connection.PropertyKey unanswered;
 
   private final List<Held> held = new ArrayList<>();
@@ -67,7 +70,10 @@ final class DirectCalls extends Http2FrameListenerDecorator {
     this.unanswered = connection.newKey();
   }
 
-  /** Listens to the frames of a connection. The returned handler must precede gRPC's. */
+  /**
+   * Installs the fast path on a connection. The returned handler must precede grpc-java's in the
+   * pipeline.
+   */
   static ChannelHandler install(
       Http2ConnectionHandler grpc, Channel channel, CallHead.Reader heads, Admission admission) {
     DirectCalls calls = new DirectCalls(grpc, channel, heads, admission);
@@ -192,7 +198,7 @@ final class DirectCalls extends Http2FrameListenerDecorator {
       Status status) {
     Permit permit = stream.isResetSent() ? null : stream.removeProperty(unanswered);
     if (permit != null) {
-      // The answer counts against its caller until the operating system has taken it.
+      // The response counts against the caller's quota until it has been written to the socket.
       answers.write(context, stream.id(), answer, status).addListener(_ -> admission.end(permit));
     }
   }

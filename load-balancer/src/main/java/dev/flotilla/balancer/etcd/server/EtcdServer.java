@@ -23,19 +23,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The port for etcd's clients: gRPC and JSON. */
+/** The server for etcd's clients, which serves gRPC and JSON on one port. */
 public final class EtcdServer implements AutoCloseable {
-  /** Larger messages are refused before they are read, as by etcd. */
+  /**
+   * The maximum size of a message. As in etcd, larger messages are rejected before they are read.
+   */
   static final int MAX_MESSAGE_BYTES = 2 << 20;
 
   /**
-   * Above the gate's per-caller limit, because clients multiplex all watches, renewals and lock
-   * calls on one connection. At this limit a client gets no error: its next call, possibly an
-   * unlock, blocks forever.
+   * The maximum number of concurrent streams per connection. The value exceeds admission control's
+   * per-caller limit, because clients multiplex all watches, renewals and lock calls on one
+   * connection. A client that reaches this limit gets no error: its next call, possibly an unlock,
+   * blocks forever.
    */
   private static final int MAX_CONNECTION_CALLS = 20_000;
 
-  /** High, because a closing client resets all its watch streams at once. */
+  /**
+   * The maximum number of RST_STREAM frames per window. The limit is high, because a closing client
+   * resets all its watch streams together.
+   */
   private static final int MAX_RESETS = 20_000;
 
   private static final int RESET_WINDOW_SECONDS = 60;
@@ -43,7 +49,10 @@ public final class EtcdServer implements AutoCloseable {
   /** Timeout for a connection's first bytes, which identify the protocol. */
   private static final int FIRST_BYTES_SECONDS = 10;
 
-  /** Detects dead client machines, but tolerates pauses of several seconds. */
+  /**
+   * The keepalive interval and timeout, which detect dead client machines but tolerate pauses of
+   * several seconds.
+   */
   private static final int PING_SECONDS = 30;
 
   private final Server grpc;
@@ -57,11 +66,11 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   /**
-   * Binds and serves.
+   * Binds the port and starts serving.
    *
-   * @param options the listen address, TLS and allowed host names
-   * @param etcd answers the pages for probes and metrics
-   * @throws IOException when the address cannot be bound
+   * @param options the listen address, TLS settings and allowed host names
+   * @param etcd provides the data for the health and metrics endpoints
+   * @throws IOException if the address cannot be bound
    */
   public static EtcdServer start(
       HttpOptions options,
@@ -112,8 +121,8 @@ public final class EtcdServer implements AutoCloseable {
   }
 
   /**
-   * Stops accepting calls, waits for those in flight up to the drain time, and closes. End the
-   * services' watches first; they do not end by themselves.
+   * Stops accepting calls, waits up to the drain timeout for calls in flight, and closes the port.
+   * Close the services first, because watches never end otherwise.
    */
   @Override
   public void close() {

@@ -30,10 +30,10 @@ final class FirstBytes extends ByteToMessageDecoder {
   private static final ByteBuf PREFACE =
       Unpooled.unreleasableBuffer(Http2CodecUtil.connectionPrefaceBuf());
 
-  /** Joins a gRPC connection before its first frame. */
+  /** A hook that is installed on a gRPC connection before its first frame is read. */
   @FunctionalInterface
   interface FrameListener {
-    /** Returns a handler to put before gRPC's. */
+    /** Returns a handler to insert before grpc-java's in the pipeline. */
     ChannelHandler install(GrpcHttp2ConnectionHandler grpc, Channel channel);
   }
 
@@ -57,7 +57,9 @@ final class FirstBytes extends ByteToMessageDecoder {
   }
 
   /**
-   * @param tls null = plain text
+   * Returns a negotiator that installs this detector on each connection.
+   *
+   * @param tls the TLS context, or null for plain text
    */
   static InternalProtocolNegotiator.ProtocolNegotiator negotiator(
       HttpConnections http, FrameListener frames, @Nullable SslContext tls) {

@@ -24,11 +24,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** gRPC's format for a call with one request and one answer. Runs on the connection's loop. */
+/**
+ * Reads and writes the HTTP/2 frames of unary gRPC calls without grpc-java. Runs on the
+ * connection's event loop.
+ */
 final class GrpcFrames {
   static final AsciiString CONTENT_TYPE = AsciiString.cached("application/grpc");
 
-  /** Before each message: whether it is compressed, and its length. */
+  /** The size of gRPC's message prefix, which holds a compression flag and the length. */
   private static final int PREFIX_BYTES = 5;
 
   private static final AsciiString STATUS = AsciiString.cached("grpc-status");
@@ -61,9 +64,10 @@ final class GrpcFrames {
   }
 
   /**
-   * Ends a call. All answers of one turn of the event loop share a system call.
+   * Writes a call's response and trailers. All responses of one event-loop iteration share a single
+   * flush.
    *
-   * @param answer null = the call has failed with the status
+   * @param answer the response, or null if the call has failed with {@code status}
    */
   ChannelFuture write(
       ChannelHandlerContext context, int stream, @Nullable MessageLite answer, Status status) {
@@ -74,7 +78,7 @@ final class GrpcFrames {
     return end(context, stream, answer == null ? failure(HEAD, status) : OK);
   }
 
-  /** Ends a call whose answer may have begun. */
+  /** Fails a call whose response headers may already have been sent. */
   void fail(ChannelHandlerContext context, Http2Stream stream, Status status) {
     Http2Headers head = stream.isHeadersSent() ? EmptyHttp2Headers.INSTANCE : HEAD;
     var _ = end(context, stream.id(), failure(head, status));

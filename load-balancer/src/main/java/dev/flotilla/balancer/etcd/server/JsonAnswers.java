@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
-/** Converts a gRPC call's messages to an HTTP response. Calls must not be concurrent. */
+/**
+ * Converts a gRPC call's response messages to an HTTP response, for etcd's JSON gateway. Methods
+ * must not be called concurrently.
+ */
 abstract sealed class JsonAnswers {
   final CompletableFuture<WebResponse> response = new CompletableFuture<>();
 
@@ -21,7 +24,7 @@ abstract sealed class JsonAnswers {
     return true;
   }
 
-  /** Sets what to call when {@link #isReady} is true again. */
+  /** Sets the callback to run when {@link #isReady} becomes true again. */
   void onReady(Runnable action) {}
 
   /** Called when the caller disconnects. Ends the response, so that its request is released. */

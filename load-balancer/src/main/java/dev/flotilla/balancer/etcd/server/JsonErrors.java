@@ -7,7 +7,7 @@ import io.grpc.Status;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Errors as etcd's JSON gateway writes them. */
+/** Formats errors in the same way as etcd's JSON gateway. */
 final class JsonErrors {
   private JsonErrors() {}
 
@@ -25,7 +25,7 @@ final class JsonErrors {
             .put("code", status.getCode().value()));
   }
 
-  /** The error of a call that answers with a stream. */
+  /** Returns the JSON error of a server-streaming call. */
   static ObjectNode inStream(Status status) {
     int httpStatus = httpStatus(status.getCode());
     ObjectNode error = JsonBody.object();
@@ -46,7 +46,7 @@ final class JsonErrors {
   static WebResponse of(HttpProblem problem) {
     return switch (problem.status()) {
       case 404, 405 -> WebResponse.text(problem.status(), problem.detail() + "\n");
-      // Clients with a password log in again after this.
+      // On this error, clients that have a password log in again.
       case 401 ->
           response(Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token"));
       case 413 -> response(Status.RESOURCE_EXHAUSTED.withDescription(problem.detail()));

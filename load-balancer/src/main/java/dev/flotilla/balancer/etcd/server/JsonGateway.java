@@ -25,14 +25,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Translates JSON requests into calls of the gRPC services. */
+/**
+ * Implements etcd's JSON gateway, which translates HTTP requests into in-process calls of the gRPC
+ * services.
+ */
 final class JsonGateway {
   /** Allows for base64 expansion (4/3), field names and small fields. */
   private static final int MAX_BODY_BYTES = EtcdServer.MAX_MESSAGE_BYTES / 3 * 4 + (64 << 10);
 
   private JsonGateway() {}
 
-  /** A route for each path whose method is served. */
+  /** Returns a route for each gateway path whose method the services implement. */
   static List<Route> routes(List<ServerServiceDefinition> services) {
     Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     services.stream()
@@ -40,7 +43,7 @@ final class JsonGateway {
         .forEach(method -> methods.put(method.getMethodDescriptor().getFullMethodName(), method));
     List<Route> routes = new ArrayList<>();
     for (Map.Entry<String, MethodDescriptor<?, ?>> path : JsonPaths.METHODS.entrySet()) {
-      @SuppressWarnings("unchecked") // all services speak protobuf
+      @SuppressWarnings("unchecked") // all services use protobuf messages
       var method =
           (ServerMethodDefinition<Message, Message>)
               methods.get(path.getValue().getFullMethodName());

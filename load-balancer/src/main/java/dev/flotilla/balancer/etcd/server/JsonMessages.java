@@ -26,9 +26,9 @@ import tools.jackson.core.exc.InputCoercionException;
 import tools.jackson.core.json.JsonFactory;
 
 /**
- * Protobuf messages as JSON, the way etcd's clients write and read them.
+ * Converts protobuf messages to and from the JSON that etcd's clients use.
  *
- * <p>Protobuf's own JsonFormat does not fit: it cannot read concatenated messages, accepts unknown
+ * <p>Protobuf's own JsonFormat is unsuitable: it cannot read concatenated messages, accepts unknown
  * enum names when it ignores unknown fields, and builds a tree that can be fifty times as large as
  * the text.
  */
@@ -51,7 +51,10 @@ final class JsonMessages {
                   .build())
           .build();
 
-  /** The text is not a message. Has no stack trace, because clients cause it. */
+  /**
+   * Thrown if the text is not a valid message. The exception has no stack trace, because clients
+   * cause it.
+   */
   static final class MalformedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -65,10 +68,10 @@ final class JsonMessages {
   // ---- reading ----
 
   /**
-   * Reads all messages of a text; none when it is blank.
+   * Parses concatenated messages, and returns an empty list for blank text.
    *
-   * @param maxMessages maximum number of messages to read
-   * @throws MalformedException when one of these messages is invalid
+   * @param maxMessages the maximum number of messages to read
+   * @throws MalformedException if one of these messages is invalid
    */
   static <M extends Message> List<M> read(byte[] text, M prototype, int maxMessages) {
     List<M> messages = new ArrayList<>();
@@ -205,7 +208,7 @@ final class JsonMessages {
     return text.toByteArray();
   }
 
-  /** An answer of a stream: {@code {"result":...}} and a line break. */
+  /** Encodes one message of a response stream as {@code {"result":...}} and a line break. */
   static byte[] writeResult(Message message) {
     ByteArrayOutputStream text = new ByteArrayOutputStream(256 + 2 * message.getSerializedSize());
     try (JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), text)) {

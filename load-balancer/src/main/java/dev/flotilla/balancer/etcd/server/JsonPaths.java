@@ -14,14 +14,14 @@ import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Map;
 
-/** Maps the JSON gateway's paths to gRPC methods. */
+/** Maps the paths of etcd's JSON gateway to gRPC methods. */
 final class JsonPaths {
   static final String PREFIX = "/v3/";
 
-  /** Clients of etcd 3.3 use the second. */
+  /** The accepted path prefixes. Clients of etcd 3.3 use {@code /v3beta/}. */
   static final List<String> PREFIXES = List.of(PREFIX, "/v3beta/");
 
-  /** Keyed by the path without {@link #PREFIX}. */
+  /** The gRPC methods, keyed by the path without {@link #PREFIX}. */
   static final Map<String, MethodDescriptor<?, ?>> METHODS =
       Map.ofEntries(
           entry("kv/range", KVGrpc.getRangeMethod()),

@@ -14,7 +14,10 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An in-process call of a gRPC service. All request messages are known in advance. */
+/**
+ * An in-process call of a gRPC service, made by etcd's JSON gateway. All request messages are known
+ * in advance.
+ */
 final class LocalCall extends ServerCall<Message, Message> {
   private static final Logger log = LoggerFactory.getLogger(LocalCall.class);
 
@@ -35,7 +38,9 @@ final class LocalCall extends ServerCall<Message, Message> {
   private volatile boolean cancelled;
 
   /**
-   * @param context of the call; cancelled when it ends
+   * Creates a call.
+   *
+   * @param context the call's gRPC context, which is cancelled when the call ends
    */
   LocalCall(
       MethodDescriptor<Message, Message> method,

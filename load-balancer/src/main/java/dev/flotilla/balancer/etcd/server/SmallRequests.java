@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Limits the request size of unauthenticated methods before parsing. Two megabytes can hold a
- * million fields, and each becomes an object.
+ * A gRPC marshaller that limits the request size of unauthenticated methods before parsing. The
+ * general limit of two megabytes would allow a million fields, each of which becomes an object.
  */
 record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
     implements MethodDescriptor.Marshaller<Q> {
@@ -33,7 +33,7 @@ record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
       ServerMethodDefinition<Q, A> definition) {
     MethodDescriptor<Q, A> method = definition.getMethodDescriptor();
     if (method.getFullMethodName().equals(WatchGrpc.getWatchMethod().getFullMethodName())) {
-      // A watch stream opens with any token.
+      // A watch stream opens even with an invalid token, so its parser needs protection too.
       return ServerMethodDefinition.create(
           method.toBuilder()
               .setRequestMarshaller(new KnownFields<>(method.getRequestMarshaller()))
@@ -73,7 +73,10 @@ record SmallRequests<Q>(MethodDescriptor.Marshaller<Q> parser)
     return parser.parse(new ByteArrayInputStream(bytes));
   }
 
-  /** Parses a request of any size without making objects of its unknown fields. */
+  /**
+   * Parses a request of any size, and discards unknown fields instead of allocating objects for
+   * them.
+   */
   private record KnownFields<Q>(MethodDescriptor.Marshaller<Q> whole)
       implements MethodDescriptor.Marshaller<Q> {
     @Override

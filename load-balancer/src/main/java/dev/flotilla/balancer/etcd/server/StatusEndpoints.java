@@ -19,7 +19,8 @@ final class StatusEndpoints {
   static List<Route> routes(EtcdServices etcd) {
     return List.of(
         page("/health", Level.ANYONE, request -> health(etcd, request)),
-        // A balancer keeps no data, so restarting it mends nothing that the nodes lack.
+        // Liveness ignores the nodes, because restarting a stateless balancer cannot fix their
+        // problems.
         page(
             "/livez",
             Level.ANYONE,
@@ -33,7 +34,10 @@ final class StatusEndpoints {
     return new Route("GET", path, 0, false, level, handler, JsonErrors::of);
   }
 
-  /** As in etcd, a caller may choose to ignore a full disk or a missing leader. */
+  /**
+   * Serves {@code /health}. As in etcd, a caller may choose to ignore a full disk or a missing
+   * leader.
+   */
   private static CompletableFuture<WebResponse> health(EtcdServices etcd, WebRequest request) {
     if (etcd.isDiskFull() && !has(request, "exclude=NOSPACE")) {
       return CompletableFuture.completedFuture(unhealthy("ALARM NOSPACE"));
@@ -57,7 +61,10 @@ final class StatusEndpoints {
                     503, "[-]" + (stale ? "serializable" : "linearizable") + "_read failed\n"));
   }
 
-  /** Parameters may be repeated, and unknown ones are ignored. */
+  /**
+   * Returns whether the query contains this {@code name=value} pair. Repeated and unknown
+   * parameters are tolerated.
+   */
   private static boolean has(WebRequest request, String parameter) {
     return ("&" + request.query() + "&").contains("&" + parameter + "&");
   }
