@@ -3,19 +3,19 @@ package dev.flotilla.server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a server cannot be configured or started. The message says what is wrong, the advice what to
- * do next.
+ * Thrown when a server cannot be configured or started. The message describes the problem, and
+ * {@link #advice} suggests what to do next.
  */
 public class ServerException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** The kind of problem, by which a program chooses its exit code. */
+  /** The kind of problem, which determines the process's exit code. */
   public enum Reason {
-    /** A file or a setting is wrong. */
+    /** A configuration file or a setting is invalid. */
     CONFIGURATION,
     /** An argument is out of range. */
     ARGUMENT,
-    /** A name stands for nothing in this cluster. */
+    /** A given name does not exist in this cluster. */
     NOT_FOUND,
     /** The disk failed, or its data cannot be trusted. */
     STORAGE,
@@ -26,7 +26,9 @@ public class ServerException extends RuntimeException {
   private final String advice;
 
   /**
-   * @param advice what to do next; may be empty
+   * Creates an exception without a cause.
+   *
+   * @param advice what the operator should do next; may be empty
    */
   public ServerException(Reason reason, String message, String advice) {
     this(reason, message, advice, null);
@@ -46,7 +48,7 @@ public class ServerException extends RuntimeException {
     return advice;
   }
 
-  /** The message, which is never null. */
+  /** Returns the message, which is never null. */
   public final String text() {
     return String.valueOf(getMessage());
   }

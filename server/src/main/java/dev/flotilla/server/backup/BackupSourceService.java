@@ -32,9 +32,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
-/** The gRPC service for the backup agent. */
+/**
+ * The gRPC service that a node offers to backup agents (the processes that take backups). The
+ * service provides checkpoints, Raft log entries and consistent cuts (one log position per group).
+ * It also reads and updates the <i>backup record</i>, in which the metadata group stores the lease
+ * and progress of each target (backup storage location).
+ */
 final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
-  /** Each may hold a page of the log in memory until it is sent. */
+  /**
+   * The maximum number of concurrent calls, each of which may keep a page of log entries in memory
+   * until it is sent.
+   */
   private static final int MAX_CALLS = 16;
 
   private static final int MAX_AUDITED = 256;
@@ -47,7 +55,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private final Supplier<Optional<MetaBackups>> meta;
   private final Semaphore calls = new Semaphore(MAX_CALLS);
 
-  /** Connections with what they do again and again. Guarded by itself. */
+  /**
+   * The pairs of connection and recurring operation that have already been audited. Guarded by its
+   * own monitor.
+   */
   private final SequencedSet<String> audited = new LinkedHashSet<>();
 
   BackupSourceService(
@@ -78,14 +89,17 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         reply,
         () -> {
           var _ = state();
-          // The loop must not spend its time on encoding the page.
+          // Switch threads, so that the node's Raft loop does not spend time encoding the page.
           return node.backup()
               .readLog(request)
               .thenApplyAsync(page -> page, Thread::startVirtualThread);
         });
   }
 
-  /** Needs no level: it leaves nothing that an earlier release would read. */
+  /**
+   * Opens a checkpoint. This call does not check the feature level (the cluster-wide version that
+   * enables new formats), because it persists nothing that an earlier release would read.
+   */
   @Override
   public void openCheckpoint(
       OpenCheckpointRequest request, StreamObserver<OpenedCheckpoint> reply) {
@@ -219,7 +233,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     return CompletableFuture.completedFuture(work).thenComposeAsync(GrpcAnswers::started, files);
   }
 
-  /** A call counts until its work is done and its answer is sent or dropped. */
+  /**
+   * Runs a call within the concurrency limit. The call counts until its work is done and its
+   * response is sent or dropped.
+   */
   private <T> void limited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
     if (!calls.tryAcquire()) {
       reply.onError(unavailable("the node serves " + MAX_CALLS + " calls of backups already"));
@@ -231,7 +248,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     var _ = CompletableFuture.allOf(result, ended).whenComplete((_, _) -> calls.release());
   }
 
-  /** An agent does this every few seconds, so only the first time on a connection is recorded. */
+  /**
+   * Writes an audit entry only for the first occurrence on each connection, because an agent
+   * repeats the operation every few seconds.
+   */
   private void auditOnce(String command) {
     String caller = NodeServer.caller();
     synchronized (audited) {

@@ -8,7 +8,11 @@ import dev.flotilla.proto.source.v1.ReleaseRequest;
 import dev.flotilla.raft.BackupHandler;
 import io.grpc.stub.StreamObserver;
 
-/** Takes the steps of a cut from the leader of {@code meta}. */
+/**
+ * The gRPC service through which a node participates in a consistent cut (one log position per Raft
+ * group, used for backups). The leader of the metadata group first calls {@code hold}, which delays
+ * new writes in the groups that this node leads, and then {@code release}.
+ */
 final class CutsService extends CutsGrpc.CutsImplBase {
   private final BackupHandler node;
 

@@ -9,7 +9,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Answers a unary call from a future, with the status codes that {@code source.proto} names. */
+/**
+ * Completes unary gRPC calls from futures, and maps failures to the status codes documented in
+ * {@code source.proto}.
+ */
 final class GrpcAnswers {
   private GrpcAnswers() {}
 
@@ -18,10 +21,12 @@ final class GrpcAnswers {
   }
 
   /**
-   * @param ended runs when the answer is sent, or the call is cancelled
+   * Sends the future's result as the response.
+   *
+   * @param ended runs when the response has been sent, or the call is cancelled
    */
   static <T> void answer(StreamObserver<T> reply, CompletableFuture<T> result, Runnable ended) {
-    // With a handler, a reply to a cancelled call is dropped instead of throwing.
+    // With a cancel handler set, gRPC drops a response to a cancelled call instead of throwing.
     ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(ended);
     ((ServerCallStreamObserver<T>) reply).setOnCloseHandler(ended);
     var _ =
@@ -35,6 +40,7 @@ final class GrpcAnswers {
         });
   }
 
+  /** Starts asynchronous work, and converts a thrown exception into a failed future. */
   static <T> CompletableFuture<T> started(Callable<CompletableFuture<T>> work) {
     try {
       return work.call();

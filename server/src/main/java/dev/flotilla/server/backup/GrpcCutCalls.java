@@ -20,11 +20,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
-/** Sends the steps of a cut on connections of their own, so that they wait behind nothing. */
+/**
+ * The gRPC client for the two phases of a consistent cut (one log position per Raft group, used for
+ * backups): {@code hold} delays a node's new writes, and {@code release} resumes them. Dedicated
+ * connections keep these calls from queuing behind other traffic.
+ */
 final class GrpcCutCalls implements CutCalls, AutoCloseable {
   private static final Duration HOLD = Duration.ofSeconds(2);
 
-  /** Longer than a leader waits for its quorum. */
+  /** The timeout of a release call, which is longer than a leader waits for its quorum. */
   private static final Duration RELEASE = Duration.ofSeconds(4);
 
   private final Network network;
@@ -56,7 +60,7 @@ final class GrpcCutCalls implements CutCalls, AutoCloseable {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
-    // Reconnects at once instead of after gRPC's exponential back-off.
+    // Reconnect immediately instead of after gRPC's exponential backoff.
     channel.get().resetConnectBackoff();
     method.accept(
         CutsGrpc.newStub(channel.get()).withDeadlineAfter(timeout),

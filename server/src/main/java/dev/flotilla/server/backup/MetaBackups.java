@@ -20,9 +20,16 @@ import io.grpc.Status;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What a node does for backups while it leads {@code meta}: cuts, and changes of the record. */
+/**
+ * The backup operations that a node serves while it leads the metadata group ({@code meta}). The
+ * node coordinates consistent cuts (one log position per Raft group), and reads and updates the
+ * <i>backup record</i>, which stores the lease and progress of each backup storage location.
+ */
 final class MetaBackups implements AutoCloseable {
-  /** Writers of other targets change the same key. */
+  /**
+   * The maximum number of compare-and-set attempts. Backups to other storage locations update the
+   * same key concurrently.
+   */
   private static final int MAX_ATTEMPTS = 5;
 
   private final BackupHandler node;
@@ -59,7 +66,11 @@ final class MetaBackups implements AutoCloseable {
                 .build());
   }
 
-  /** Continues outside the agent's call, whose end would cancel the streams that it has opened. */
+  /**
+   * Returns the metadata group's time, or fails if this node is not its leader. Dependent stages
+   * run outside the caller's gRPC context, because the end of the call would cancel any streams
+   * that they open.
+   */
   private CompletableFuture<BackupHandler.GroupTime> leaderTime() {
     return node.timeOf(metaGroup)
         .thenApplyAsync(
@@ -100,8 +111,9 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * While a voter is down, a single slow clock would make the time seem ahead; so this one must
-   * agree.
+   * Returns the group's time, and how far it is ahead of the voters' wall clocks. While a voter is
+   * down, a single slow clock would make the time appear ahead, so the amount is capped by what
+   * this node's clock confirms.
    */
   private static BackupRecords.Moment moment(BackupHandler.GroupTime time, int level) {
     long aheadMillis =

@@ -19,10 +19,16 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Puts a node's side of backups together. */
+/**
+ * Creates and owns a node's backup components: the pinned checkpoints, the threads for file I/O,
+ * and the gRPC services for backup data and for consistent cuts (one log position per Raft group).
+ */
 public final class NodeBackups implements AutoCloseable {
 
-  /** Checkpoints are released well before the node refuses writes. */
+  /**
+   * The multiple of the disk reserve at which checkpoints are released, so that this happens well
+   * before the node rejects writes.
+   */
   private static final int RESERVE_FACTOR = 2;
 
   private static final int FILE_THREADS = 2;
@@ -32,7 +38,11 @@ public final class NodeBackups implements AutoCloseable {
   private final PinnedCheckpoints checkpoints;
   private final BackupSourceService source;
 
-  /** Its queue is bounded by the service's limit of calls. Never interrupted (H38). */
+  /**
+   * The executor for file I/O, whose queue is bounded by the service's limit on concurrent calls.
+   * Its threads are never interrupted, because an interrupt closes a file channel (H38 in
+   * docs/internals/hazards.md).
+   */
   private final ScheduledThreadPoolExecutor files =
       new ScheduledThreadPoolExecutor(
           FILE_THREADS, Thread.ofPlatform().daemon().name("backup-files-", 0).factory());
@@ -40,7 +50,9 @@ public final class NodeBackups implements AutoCloseable {
   private volatile Optional<MetaBackups> meta = Optional.empty();
 
   /**
-   * @param diskReserveBytes with less free space the node refuses writes
+   * Creates the components.
+   *
+   * @param diskReserveBytes the free disk space below which the node rejects writes
    */
   public NodeBackups(
       NodeHandler node,
@@ -72,8 +84,8 @@ public final class NodeBackups implements AutoCloseable {
   }
 
   /**
-   * Follows the record of backups, and serves the calls for {@code meta}, until the result is
-   * closed.
+   * Starts watching the record of backup progress in the metadata group, and serving the calls
+   * addressed to that group's leader. Closing the result stops both.
    */
   public AutoCloseable connect(
       int metaGroup, MetaStore store, RouterEnvironment environment, Network network) {

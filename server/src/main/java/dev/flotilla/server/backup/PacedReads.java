@@ -5,14 +5,20 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
-/** Keeps a backup within the node's budget, by answering each read only after its rest. */
+/**
+ * Throttles a backup's file reads to the node's budget for background work, by delaying the
+ * response to each read.
+ */
 record PacedReads(LongSupplier nanoTime, NodeBudget budget, Delay delay) {
 
   interface Delay {
     void run(long nanos, Runnable task);
   }
 
-  /** Reads on the caller's thread. No thread waits during the rest. */
+  /**
+   * Runs the read on the caller's thread, and returns a future that completes after the throttling
+   * delay. No thread blocks during the delay.
+   */
   <T> CompletableFuture<T> read(long sentBytes, Callable<T> work) throws Exception {
     long startNanos = nanoTime.getAsLong();
     T result = work.call();

@@ -12,8 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the node what the record of backups says: which entries to keep, and what to show in its
- * status. Every node follows the record, so every replica keeps the entries, also after a restart.
+ * Applies changes of the <i>backup record</i>, in which the metadata group stores the progress of
+ * each target (backup storage location). The record determines which Raft log entries the node
+ * retains for archiving, and what its status shows. Every node watches the record, so every replica
+ * retains those entries, even after a restart.
  */
 final class RecordFollower implements Consumer<MetaCopy> {
   private static final Logger LOG = LoggerFactory.getLogger(RecordFollower.class);
@@ -39,7 +41,8 @@ final class RecordFollower implements Consumer<MetaCopy> {
     record
         .getTargetsMap()
         .forEach((name, target) -> {
-          // The renewals of one agent must not keep the log for another that is gone.
+          // Renew the retention only for targets that changed, so that one backup process's lease
+          // renewals do not retain the log for another that has died.
           if (!target.equals(known.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
             node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());
           }

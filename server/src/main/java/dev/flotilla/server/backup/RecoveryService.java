@@ -43,12 +43,18 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node's side of {@code flotilla recover}. */
+/**
+ * The gRPC service behind {@code flotilla recover}, which lets that command inspect a node, take
+ * and read temporary copies of its replicas, and stop replicas.
+ */
 public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryService.class);
   private static final int MAX_CALLS = 8;
 
-  /** A copy holds files that the replica has replaced, so that of a killed command must go. */
+  /**
+   * The idle time after which temporary copies are deleted. A copy retains files that the replica
+   * has since replaced, so copies left by a killed recovery command must not stay.
+   */
   private static final long IDLE_MINUTES = 30;
 
   private static final long RETRY_SECONDS = 30;
@@ -58,7 +64,10 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   private final Supplier<Optional<ClusterState>> state;
   private final Semaphore calls = new Semaphore(MAX_CALLS);
 
-  /** Starts with the first call. Never interrupted (H38). */
+  /**
+   * The executor for file I/O, whose thread starts with the first call. The thread is never
+   * interrupted, because an interrupt closes a file channel (H38 in docs/internals/hazards.md).
+   */
   private final ScheduledThreadPoolExecutor files =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("recovery").factory());
 
@@ -66,7 +75,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   private volatile long usedNanos;
 
-  /** Deletes the temporary copies of the node's last run. */
+  /** Creates the service, and deletes any temporary copies left from before the node's restart. */
   public RecoveryService(RaftNode node, Disk disk, Supplier<Optional<ClusterState>> state)
       throws IOException {
     this.node = node;
@@ -145,7 +154,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
                     files));
   }
 
-  /** One task waits at most. */
+  /** Schedules the expiry check, unless one is already scheduled. */
   private void expireLater() {
     if (files.getQueue().stream().noneMatch(RecoveryService::isDelayed)) {
       var _ = files.schedule(this::expire, IDLE_MINUTES, TimeUnit.MINUTES);

@@ -1,4 +1,8 @@
-/** A node's side of backups: its gRPC services, and its copy of the record of backups. */
+/**
+ * The node's side of backup and disaster recovery: the gRPC services that serve checkpoints, log
+ * entries and consistent cuts (one log position per Raft group), and the node's copy of the backup
+ * record, in which the metadata group stores the progress of all backups.
+ */
 @NullMarked
 package dev.flotilla.server.backup;
 

@@ -16,7 +16,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The schema of an access file; {@code docs/operate/access.md} describes the keys. */
+/**
+ * The schema of an access file, the YAML file that defines a balancer's users and roles. {@code
+ * docs/operate/access.md} describes the keys.
+ */
 record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   private static final Pattern TOKEN = Pattern.compile("sha256:([0-9a-f]{64})");
   private static final String ROOT = "root";
@@ -37,7 +40,9 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   }
 
   /**
-   * @param tokens SHA-256 hashes of the user's tokens; two during a rotation
+   * A user of the access file.
+   *
+   * @param tokens the SHA-256 hashes of the user's tokens; there are two during a token rotation
    */
   record UserEntry(
       String name,
@@ -46,7 +51,10 @@ record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
       @Setting(value = "0", min = "0", max = "1000000") int operationsPerSecond) {}
 
   /**
-   * @param read prefixes of keys; an empty one stands for all keys
+   * A role of the access file.
+   *
+   * @param level the role's cluster-wide privilege, or null if it has none
+   * @param read the key prefixes that the role may read; an empty prefix matches all keys
    */
   record RoleEntry(
       String name,

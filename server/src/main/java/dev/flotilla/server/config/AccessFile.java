@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Users and roles from a file that is reloaded when it changes. While the file is invalid, the last
- * valid rules apply.
+ * Provides users and roles from a file, and reloads the file when it changes. While the file is
+ * invalid, the last valid rules stay in effect.
  */
 public final class AccessFile implements AccessSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
@@ -22,7 +22,10 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private final Path file;
   private String text;
 
-  /** The last error, kept so that it is logged only once. */
+  /**
+   * The error of the last reload, or empty if it succeeded. Kept so that each error is logged only
+   * once.
+   */
   private String problem = "";
 
   private volatile AccessRules rules;
@@ -37,7 +40,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   /**
    * Reads the file and starts polling it for changes.
    *
-   * @throws ConfigException naming the line, the key and the expected value
+   * @throws ConfigException if the file is unreadable or invalid; the message names the line, the
+   *     key and the expected value
    */
   public static AccessFile open(Path file) {
     AccessFile opened = new AccessFile(file);
@@ -67,7 +71,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private synchronized void reload() throws IOException {
     refresh();
     if (!problem.isEmpty()) {
-      // The problem may quote the file, which those who see the status must not read.
+      // Omit the error's text: it may quote the file, and this message appears in the status, whose
+      // readers must not see the file.
       throw new IOException(file + " cannot be used, so the earlier rules still hold");
     }
   }

@@ -28,17 +28,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A validated cluster configuration: names and ids are unique, groups name existing nodes, and no
- * two sockets share an address.
+ * The validated contents of the cluster file, the YAML configuration that all processes share.
+ * Names and ids are unique, groups refer to existing nodes, and no two sockets share an address.
+ * {@code KV} groups share the slots, while each {@code MVCC} group holds a separate etcd-style set
+ * of keys (a keyspace).
  *
- * @param clusterId must be equal on all nodes, balancers and disks of the cluster
- * @param directory contains the nodes' folders and the logs; absolute
- * @param bootstrap whether the groups are new, so that initial members without data start them.
- *     Otherwise such nodes wait for members that have the data
- * @param groups ascending by id
- * @param nodes ascending by id
- * @param balancer the settings of all balancers, and the addresses of one that is not listed
- * @param balancers those that the file lists by name
+ * @param clusterId the cluster's id, which must be equal on all nodes, balancers and disks
+ * @param directory the absolute path that contains the nodes' data directories and the logs
+ * @param bootstrap whether the groups are new, so that initial members without data initialize
+ *     them. Otherwise such nodes wait for members that have the data
+ * @param groups the groups, sorted by id
+ * @param nodes the nodes, sorted by id
+ * @param balancer the settings of all balancers, and the addresses of a balancer that is not listed
+ *     in {@code balancers}
+ * @param balancers the balancers that the file lists by name
  */
 public record ClusterConfig(
     String clusterId,
@@ -52,23 +55,25 @@ public record ClusterConfig(
     Tuning tuning) {
 
   /**
-   * @param admin who may transfer leaderships and change members at the nodes' own ports without a
-   *     certificate
+   * The security settings.
+   *
+   * @param admin who may transfer leadership and change membership through the nodes' ports without
+   *     a certificate
    * @param insecure whether non-loopback addresses are allowed without TLS
-   * @param tls null = plain text
+   * @param tls the TLS files, or null for plaintext
    */
   public record Security(Admin admin, boolean insecure, @Nullable Tls tls) {
     public static final Security LOCAL = new Security(Admin.LOOPBACK, false, null);
   }
 
   /**
-   * Where a process finds its certificates. A file that is null has its default name in the
-   * directory.
+   * The locations of a process's TLS files. A null path means the default file in {@code
+   * directory}, where {@code NAME} is the process's name.
    *
    * @param ca the certificate authorities to trust; default {@code ca.crt}
    * @param certificate this process's certificate; default {@code NAME.crt}
-   * @param key its private key; default {@code NAME.key}
-   * @param crl list of revoked certificates; default {@code ca.crl}
+   * @param key the certificate's private key; default {@code NAME.key}
+   * @param crl the certificate revocation list; default {@code ca.crl}
    */
   public record Tls(
       @Setting(Tls.DIRECTORY) Path directory,
@@ -86,9 +91,7 @@ public record ClusterConfig(
       return orDefault(ca, "ca.crt");
     }
 
-    /**
-     * @param name of the process, as in {@code n1} or {@code balancer}
-     */
+    /** Returns the TLS files of the named process, such as {@code n1} or {@code balancer}. */
     public CertificateFiles files(String name) {
       return new CertificateFiles(
           authorities(),
@@ -112,12 +115,16 @@ public record ClusterConfig(
     ANY
   }
 
-  /** The address to bind, and the address to connect to. Written as one string when equal. */
+  /**
+   * The address to bind and the address that others connect to. The file has a single string if
+   * they are equal.
+   */
   public record Endpoint(HostPort listen, HostPort advertise) {
     public static Endpoint of(HostPort address) {
       return new Endpoint(address, address);
     }
 
+    /** Returns the form in which this endpoint is written to the file. */
     @JsonValue
     Object written() {
       return listen.equals(advertise) ? listen : Map.of("listen", listen, "advertise", advertise);
@@ -125,9 +132,9 @@ public record ClusterConfig(
   }
 
   /**
-   * An etcd API port with a separate keyspace.
+   * An etcd API port that serves a separate keyspace.
    *
-   * @param group name of a group of the kind {@code MVCC}
+   * @param group the name of the {@code MVCC} group that stores the keyspace
    */
   public record Namespace(String group, Endpoint etcd) {}
 
@@ -144,22 +151,24 @@ public record ClusterConfig(
       @Setting(value = "0", min = "0", max = "9999999") int operationsPerSecond) {}
 
   /**
-   * @param name the name that this balancer registers; null = one made from its address
-   * @param etcd the etcd API port, which serves the {@link #etcdGroup}; null = none
+   * The {@code balancer} section. A port that is null is not opened.
+   *
+   * @param name the name under which this balancer registers, or null to derive it from the address
+   * @param etcd the etcd API port, which serves the {@link #etcdGroup}
    * @param namespaces additional etcd API ports, for other groups
-   * @param redis the port for Redis's clients; null = none
-   * @param redisStale a second such port, whose reads may be a moment old; null = none
-   * @param redisSentinel the port that speaks Redis Sentinel's protocol; null = none
-   * @param sentinelMasters the master names at that port; empty = {@code mymaster}
-   * @param sentinelAnonymous whether that port allows discovery without a token
+   * @param redis the Redis port
+   * @param redisStale a second Redis port, whose reads may be slightly stale
+   * @param redisSentinel the Redis Sentinel port
+   * @param sentinelMasters the Sentinel master names, or empty for {@code mymaster}
+   * @param sentinelAnonymous whether the Sentinel port allows discovery without a token
    * @param redisLegacyInfo whether INFO reports memory and keys as release 0.5 did
-   * @param eventLoops the threads that serve connections; null = by the cores
+   * @param eventLoops the number of event loops, or null to derive it from the core count
    * @param hostNames the balancer's public host names; private names are always accepted
    * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
-   * @param access file with users and roles; null = they are in the cluster
-   * @param jwt how to verify JSON Web Tokens; null = they are rejected
-   * @param audit what to log besides denials and administrative actions; null = nothing
-   * @param auditRequired whether an action is refused when it cannot be logged
+   * @param access the file with users and roles, or null if the cluster stores them
+   * @param jwt how to verify JSON Web Tokens, or null to reject them
+   * @param audit what to log besides denials and administrative actions, or null for nothing
+   * @param auditRequired whether an action is rejected if it cannot be logged
    */
   public record Balancer(
       @Nullable String name,
@@ -199,7 +208,7 @@ public record ClusterConfig(
       return at(http, etcd, address);
     }
 
-    /** These settings with other addresses. */
+    /** Returns a copy with the given HTTP and etcd addresses. */
     Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
       return at(newHttp, newEtcd, redis);
     }
@@ -210,13 +219,13 @@ public record ClusterConfig(
           new NamedBalancer("", newHttp, newEtcd, newRedis, redisStale, redisSentinel, namespaces));
     }
 
-    /** This section's addresses. The name is empty if it has none. */
+    /** Returns this section's name and addresses. The name is empty if none is set. */
     public NamedBalancer addresses() {
       return new NamedBalancer(
           name == null ? "" : name, http, etcd, redis, redisStale, redisSentinel, namespaces);
     }
 
-    /** The master names that this balancer offers; none without a Sentinel port. */
+    /** Returns the Sentinel master names, or an empty list if there is no Sentinel port. */
     public List<String> masterNames() {
       if (redisSentinel == null) {
         return List.of();
@@ -224,7 +233,6 @@ public record ClusterConfig(
       return sentinelMasters.isEmpty() ? List.of("mymaster") : sentinelMasters;
     }
 
-    /** These settings with another name and other addresses. */
     Balancer as(@Nullable String newName, NamedBalancer at) {
       return new Balancer(
           newName,
@@ -276,7 +284,7 @@ public record ClusterConfig(
       @Nullable Endpoint redisStale,
       @Nullable Endpoint redisSentinel,
       @Setting List<Namespace> namespaces) {
-    /** All open ports, by their keys within the item. */
+    /** Returns the configured ports by their configuration keys, such as {@code redis}. */
     public Map<String, Endpoint> ports() {
       Map<String, Endpoint> ports = new LinkedHashMap<>();
       ports.put("http", http);
@@ -290,11 +298,13 @@ public record ClusterConfig(
   }
 
   /**
-   * @param weight share of the hash ring, relative to the other groups; 0 for groups without slots
-   * @param nodes ids of the group's initial voters
+   * A Raft group.
+   *
+   * @param weight the group's relative share of the hash ring, or 0 if it has no slots
+   * @param nodes the ids of the group's initial voters
    */
   public record Group(int id, String name, GroupKind kind, int weight, List<Integer> nodes) {
-    /** Whether this is the control plane's own group. */
+    /** Returns whether this is the metadata group, which stores the cluster's topology. */
     public boolean isMeta() {
       return GroupView.isMeta(name, kind);
     }
@@ -305,10 +315,12 @@ public record ClusterConfig(
   }
 
   /**
-   * @param directory the node's own folder; absolute
-   * @param joins ids of groups that the node hosts a replica of without being an initial member.
-   *     Only the group's log decides whether it is a member
-   * @param zone its failure domain; empty = none is named
+   * A node of the cluster.
+   *
+   * @param directory the absolute path of the node's data directory
+   * @param joins the ids of groups of which the node hosts a replica without being an initial
+   *     member. Only the group's Raft log decides whether the node is a member
+   * @param zone the node's failure domain, or empty if none is set
    */
   public record Node(
       int id,
@@ -319,7 +331,7 @@ public record ClusterConfig(
       List<Integer> joins,
       String zone) {
 
-    /** A node that joins no groups later. */
+    /** Creates a node that has no zone and joins no additional groups. */
     public Node(int id, String name, Endpoint grpc, Endpoint http, Path directory) {
       this(id, name, grpc, http, directory, List.of(), "");
     }
@@ -328,7 +340,7 @@ public record ClusterConfig(
       joins = joins.stream().sorted().distinct().toList();
     }
 
-    /** The advertised gRPC address, as {@code host:port}. */
+    /** Returns the advertised gRPC address, as {@code host:port}. */
     public String grpcAddress() {
       return grpc.advertise().toString();
     }
@@ -351,17 +363,16 @@ public record ClusterConfig(
     return known(id).orElseThrow(() -> new IllegalArgumentException("no node " + id));
   }
 
-  /** The node with this id; empty when the file has none. */
   public Optional<Node> known(int id) {
     return nodes.stream().filter(node -> node.id() == id).findFirst();
   }
 
-  /** The node's name in the file, or {@code n} and its id. */
+  /** Returns the node's configured name, or a name such as {@code n7} for an unknown id. */
   public String nodeName(int id) {
     return known(id).map(Node::name).orElse("n" + id);
   }
 
-  /** The group's name in the file, or {@code g} and its id. */
+  /** Returns the group's configured name, or a name such as {@code g7} for an unknown id. */
   public String groupName(int id) {
     return groups.stream()
         .filter(group -> group.id() == id)
@@ -370,29 +381,27 @@ public record ClusterConfig(
         .orElse("g" + id);
   }
 
-  /**
-   * The groups that the node hosts a replica of, ascending by id: as an initial member, or because
-   * it joins them.
-   */
+  /** Returns the groups that the node is an initial member of or joins, sorted by id. */
   public List<Group> groupsOf(Node node) {
     return groups.stream()
         .filter(group -> group.nodes().contains(node.id()) || node.joins().contains(group.id()))
         .toList();
   }
 
-  /** The groups of this kind, ascending by id. */
+  /** Returns the groups of the given kind, sorted by id. */
   public List<Group> groups(GroupKind kind) {
     return groups.stream().filter(group -> group.kind() == kind).toList();
   }
 
   /**
-   * The group that etcd's clients use: the first of the kind {@code MVCC}, but not {@code meta}.
+   * Returns the group behind the main etcd port: the first {@code MVCC} group other than the
+   * metadata group.
    */
   public Optional<Group> etcdGroup() {
     return groups(GroupKind.MVCC).stream().filter(group -> !group.isMeta()).findFirst();
   }
 
-  /** All ports for etcd's clients, by their keys in the cluster file. */
+  /** Returns all etcd ports by their keys in the cluster file. */
   public Map<String, Namespace> etcdPorts() {
     Map<String, Namespace> ports = new LinkedHashMap<>();
     if (balancer.etcd != null) {
@@ -403,7 +412,7 @@ public record ClusterConfig(
     return ports;
   }
 
-  /** All ports for Redis's clients, by their keys in the cluster file. */
+  /** Returns all Redis and Sentinel ports by their keys in the cluster file. */
   public Map<String, Endpoint> redisPorts() {
     Map<String, Endpoint> ports = new LinkedHashMap<>();
     balancer
@@ -417,13 +426,15 @@ public record ClusterConfig(
     return ports;
   }
 
-  /** The nodes that host a replica of the group, ascending by id. */
+  /** Returns the nodes that host a replica of the group, sorted by id. */
   public List<Node> hostsOf(Group group) {
     return nodes.stream().filter(node -> groupsOf(node).contains(group)).toList();
   }
 
   /**
-   * @throws ServerException when there is no such group
+   * Returns the group with the given name.
+   *
+   * @throws ServerException if there is no such group
    */
   public Group groupNamed(String name) {
     List<String> names = groups.stream().map(Group::name).toList();
@@ -443,7 +454,7 @@ public record ClusterConfig(
     return nodes.stream().filter(node -> node.name().equals(name)).findFirst();
   }
 
-  /** The same configuration with this node added, or replaced when its id exists. */
+  /** Returns a copy with the given node, which replaces any node with the same id. */
   public ClusterConfig with(Node added) {
     List<Node> all = new ArrayList<>(nodes);
     all.removeIf(node -> node.id() == added.id());
@@ -452,7 +463,7 @@ public record ClusterConfig(
         clusterId, directory, bootstrap, groups, all, balancer, balancers, security, tuning);
   }
 
-  /** The same settings for other groups and nodes. */
+  /** Returns a copy with the given groups and nodes. */
   public ClusterConfig with(List<Group> otherGroups, List<Node> otherNodes) {
     return new ClusterConfig(
         clusterId,
@@ -466,7 +477,7 @@ public record ClusterConfig(
         tuning);
   }
 
-  /** The control plane's own group. */
+  /** Returns the metadata group. */
   public Group meta() {
     return groups.stream().filter(Group::isMeta).findFirst().orElseThrow();
   }
@@ -491,24 +502,24 @@ public record ClusterConfig(
         clusterId, directory, bootstrap, groups, nodes, balancer, balancers, changed, tuning);
   }
 
-  /** Advertised gRPC addresses by node id. */
+  /** Returns the advertised gRPC addresses by node id. */
   public Map<Integer, String> grpcAddresses() {
     Map<Integer, String> addresses = new TreeMap<>();
     nodes.forEach(node -> addresses.put(node.id(), node.grpcAddress()));
     return addresses;
   }
 
-  /** Whether non-loopback addresses may be served without TLS. */
+  /** Returns whether non-loopback addresses may be served without TLS. */
   public boolean isInsecure() {
     return security.insecure && security.tls == null;
   }
 
-  /** The URL prefix for all HTTP ports of the cluster. */
+  /** Returns the URL prefix for all HTTP ports of the cluster. */
   public String scheme() {
     return security.tls == null ? "http://" : "https://";
   }
 
-  /** All names, in lower case, by which callers may address the cluster's HTTP ports. */
+  /** Returns the lower-case host names by which callers may address the cluster's HTTP ports. */
   public Set<String> hostNames() {
     Set<String> names = new HashSet<>(balancer.hostNames());
     Stream.concat(balancers.stream(), Stream.of(balancer.addresses()))

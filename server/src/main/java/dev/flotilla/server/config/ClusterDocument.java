@@ -46,8 +46,11 @@ public record ClusterDocument(
   private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
 
   /**
-   * @param kind null = kv
-   * @param weight null = 1; allowed only for kv groups
+   * An item of {@code groups}.
+   *
+   * @param kind the group's kind, or null for {@code kv} (a group that owns slots)
+   * @param weight the group's relative share of the slots, or null for 1; allowed only for {@code
+   *     kv} groups
    */
   public record GroupEntry(
       String name,
@@ -105,10 +108,11 @@ public record ClusterDocument(
   }
 
   /**
-   * Validates what spans several records: names and ids are unique, groups name existing nodes, and
-   * no two sockets share an address.
+   * Converts this document to a configuration, and checks the constraints that span several
+   * entries: names and ids are unique, groups refer to existing nodes, and no two sockets share an
+   * address.
    *
-   * @param base the data directory, unless the file names one
+   * @param base the data directory to use if the file sets none
    */
   ClusterConfig toConfig(Path base) {
     checkName(cluster, "cluster");
@@ -139,7 +143,8 @@ public record ClusterDocument(
     }
     if (allGroups.stream().noneMatch(Group::isMeta)) {
       allGroups.add(meta(allGroups, groupIds));
-      groupIds.put(GroupView.META, LocalLayout.META_ID); // later nodes may join it
+      // Nodes may list the metadata group under "join".
+      groupIds.put(GroupView.META, LocalLayout.META_ID);
     }
     List<Node> allNodes = new ArrayList<>();
     for (NodeEntry node : nodes) {
@@ -177,14 +182,16 @@ public record ClusterDocument(
             balancers,
             new ClusterConfig.Security(admin, insecure, tls),
             new Tuning(timings, limits, reads, placement));
+    // Called only to validate the placement section.
     var _ = config.tuning().firstPlacement();
     PortChecks.check(config);
     return config;
   }
 
   /**
-   * The default {@code meta} group, on the nodes of the group with the lowest id. The choice
-   * depends on ids, so that reordering the file does not move {@code meta} away from its data.
+   * Returns the default metadata group, which is placed on the nodes of the group with the lowest
+   * id. The choice depends on ids, so that reordering the file does not move the group away from
+   * its data.
    */
   private static Group meta(List<Group> groups, Map<String, Integer> groupIds) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
@@ -202,7 +209,7 @@ public record ClusterDocument(
     return new Group(LocalLayout.META_ID, GroupView.META, GroupKind.MVCC, 0, first.nodes());
   }
 
-  /** The number at the end of a name; 0 = none. */
+  /** Returns the number at the end of a name, or 0 if there is none. */
   public static int idOf(String name) {
     Matcher number = TRAILING_NUMBER.matcher(name);
     return number.find() ? Integer.parseInt(number.group()) : 0;
@@ -220,8 +227,9 @@ public record ClusterDocument(
   }
 
   /**
-   * Registers the given id, or else the number at the end of the name. The position in the list
-   * cannot serve as id: logs and votes contain ids, which must survive a reordered file.
+   * Registers and returns an entry's id, which defaults to the number at the end of its name. The
+   * position in the list cannot serve as the id, because Raft logs and votes contain ids, which
+   * must survive a reordering of the file.
    */
   private static int addId(
       Map<String, Integer> ids, String name, @Nullable Integer given, String list) {

@@ -34,7 +34,8 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
 import tools.jackson.dataformat.yaml.YAMLWriteFeature;
 
 /**
- * Reads and writes the cluster file. {@code docs/reference/configuration.md} describes every key.
+ * Reads and writes the cluster file, the YAML configuration that all processes of a cluster share.
+ * {@code docs/reference/configuration.md} describes every key.
  */
 public final class ClusterYaml {
   private static final String HEADER =
@@ -48,11 +49,11 @@ public final class ClusterYaml {
 
   private static final Duration SHORTEST = Duration.ofNanos(1_000);
 
-  /** Timers count in nanoseconds. */
+  /** The longest duration that fits into a timer's {@code long} of nanoseconds. */
   private static final Duration LONGEST =
       Duration.ofNanos(Long.MAX_VALUE).truncatedTo(ChronoUnit.HOURS);
 
-  /** The attribute of a reader or writer that holds the folder that relative paths refer to. */
+  /** The Jackson attribute that holds the directory against which relative paths are resolved. */
   static final String BASE = "base";
 
   static final YAMLMapper MAPPER =
@@ -70,7 +71,10 @@ public final class ClusterYaml {
   private ClusterYaml() {}
 
   /**
-   * @throws ConfigException naming the line, the key and the expected value
+   * Reads the cluster file and applies the overrides.
+   *
+   * @throws ConfigException if the file is unreadable or invalid; the message names the line, the
+   *     key and the expected value
    */
   public static ClusterConfig read(Path file, Overrides overrides) {
     Path absolute = file.toAbsolutePath().normalize();
@@ -86,7 +90,9 @@ public final class ClusterYaml {
   }
 
   /**
-   * @param base the folder that relative paths refer to
+   * Parses the text of a cluster file and applies the overrides.
+   *
+   * @param base the directory against which relative paths are resolved
    */
   public static ClusterConfig parse(String name, String text, Path base, Overrides overrides) {
     YamlTree file = new YamlTree(name, text);
@@ -98,7 +104,10 @@ public final class ClusterYaml {
         : binder.bind(ClusterDocument.class, cluster -> cluster.toConfig(base));
   }
 
-  /** The key {@code format} sets nothing. It keeps earlier releases from using the file. */
+  /**
+   * Removes the {@code format} key, and checks that this release supports its value, a data format
+   * version. The key's only purpose is to keep earlier releases from using the file.
+   */
   private static void checkFormat(YamlTree file) {
     JsonNode format = file.root().remove("format");
     if (format != null
@@ -112,8 +121,8 @@ public final class ClusterYaml {
   }
 
   /**
-   * Expands the short forms {@code tls: FOLDER} and {@code tls: {}}. An empty section enables TLS,
-   * unlike a missing one.
+   * Expands the short forms {@code tls: DIRECTORY} and {@code tls: {}}. An empty section enables
+   * TLS, unlike a missing one.
    */
   private static void expandTlsSection(ObjectNode root) {
     JsonNode tls = root.get("tls");
@@ -129,20 +138,23 @@ public final class ClusterYaml {
     }
   }
 
-  /** The record with the default of every key. */
+  /** Returns an instance of the record type in which every key has its default value. */
   static <T> T defaults(Class<T> type) {
     return new ConfigBinder(new YamlTree("", "{}"), Path.of(""), Overrides.none())
         .bind(type, Function.identity());
   }
 
-  /** The text for a cluster whose data releases before that format must not open. */
+  /**
+   * Returns the file's text with a {@code format} key, which keeps releases that predate the given
+   * data format from opening the cluster's data.
+   */
   public static String writeWithFormat(ClusterConfig config, int format) {
     return write(config)
         + "# Keep this line: the data beside this file needs Flotilla %s or newer.\nformat: %s\n"
             .formatted(Levels.release(format), format);
   }
 
-  /** The file's text. Parsing it returns the same configuration. */
+  /** Returns the file's text, which parses back to an equal configuration. */
   public static String write(ClusterConfig config) {
     return HEADER
         + (config.bootstrap() ? BOOTSTRAP : "")
@@ -153,7 +165,8 @@ public final class ClusterYaml {
   }
 
   /**
-   * The values that the file holds as text. A duration has a unit, and a {@code long} is a size.
+   * Returns the Jackson module that converts scalar values to and from text. A duration has a unit,
+   * and a {@code long} is a size in bytes.
    */
   private static SimpleModule values() {
     SimpleModule module = new SimpleModule();
@@ -186,20 +199,29 @@ public final class ClusterYaml {
     return module;
   }
 
-  /** Paths inside the base are written relative to it, so that the folder can move. */
+  /**
+   * Formats a path. A path inside the base directory becomes relative, so that the directory can be
+   * moved.
+   */
   static String relative(Path path, Path base) {
     String text = (path.startsWith(base) ? base.relativize(path) : path).toString();
     return text.isEmpty() ? "." : text;
   }
 
-  /** Rejects plain HTTP, because an attacker on the network could substitute the content. */
+  /**
+   * Parses a file path or an HTTPS URL. Plain HTTP is rejected, because an attacker on the network
+   * could substitute the content.
+   */
   private static Optional<URI> fileOrHttps(String text, Path base) {
     return text.contains("://")
         ? Optional.of(text).filter(url -> url.startsWith("https://")).map(URI::create)
         : Optional.of(base.resolve(text).normalize().toUri());
   }
 
-  /** Both functions get the {@link #BASE} as their second argument. */
+  /**
+   * Registers a parser and a formatter for a type. Both receive the {@link #BASE} directory as
+   * their second argument.
+   */
   private static <T> void add(
       SimpleModule module,
       Class<T> type,

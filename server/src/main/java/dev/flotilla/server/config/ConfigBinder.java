@@ -30,9 +30,9 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 
 /**
- * Fills a record from the file, the environment and flags. The record is the schema: its components
- * are the keys, nested records are sections. Items of a list are addressed by the value of their
- * first key.
+ * Binds a YAML file, environment variables and command-line flags to a Java record. The record is
+ * the schema: its components are the keys, and nested records are sections. In a key path, a list
+ * item is identified by the value of its first key, as {@code n1} is in {@code nodes.n1.grpc}.
  */
 final class ConfigBinder {
   private static final Map<Class<?>, String> FORMS =
@@ -52,7 +52,7 @@ final class ConfigBinder {
 
   private static final ObjectNode EMPTY = JsonNodeFactory.instance.objectNode();
 
-  /** The long form of an address. */
+  /** An endpoint that is written as a mapping instead of a single address. */
   record EndpointKeys(HostPort listen, @Nullable HostPort advertise) {}
 
   private final YamlTree file;
@@ -65,9 +65,7 @@ final class ConfigBinder {
    */
   private final Map<String, String> origins = new TreeMap<>();
 
-  /**
-   * @param base the folder that relative paths refer to
-   */
+  /** Creates a binder that resolves relative paths against the directory {@code base}. */
   ConfigBinder(YamlTree file, Path base, Overrides overrides) {
     this.file = file;
     this.reader = ClusterYaml.MAPPER.reader().withAttribute(ClusterYaml.BASE, base);
@@ -75,7 +73,9 @@ final class ConfigBinder {
   }
 
   /**
-   * @param convert turns the record into the result; may throw {@link InvalidSetting}
+   * Binds the configuration to a record of the given type, and returns the converted record.
+   *
+   * @param convert converts the record to the result; may throw {@link InvalidSetting}
    */
   <T, R> R bind(Class<T> type, Function<T, R> convert) {
     T document = section(type, file.root(), "", file.originOf(file.root(), ""));
@@ -112,7 +112,10 @@ final class ConfigBinder {
     }
   }
 
-  /** A key's override, else its value in the file; null when empty. Records the key's origin. */
+  /**
+   * Returns a key's override, or else its value in the file, or null if the value is missing or
+   * empty. Records the key's origin.
+   */
   private @Nullable JsonNode given(
       RecordComponent component, JsonNode section, String prefix, String where) {
     String path = prefix + key(component);
@@ -127,7 +130,7 @@ final class ConfigBinder {
     return value instanceof StringNode text && text.stringValue().isEmpty() ? null : value;
   }
 
-  /** Whether the file or an override sets anything in the section. */
+  /** Returns whether the file or an override sets anything in the section. */
   private boolean isSet(Class<?> type, JsonNode node, String path) {
     boolean isSet = !keys(type).containsAll(node.propertyNames());
     for (RecordComponent each : type.getRecordComponents()) {
@@ -193,7 +196,7 @@ final class ConfigBinder {
     } catch (InvalidValueException e) {
       throw error(path, "expected " + form(type) + ", " + e.found());
     } catch (JacksonException | IllegalArgumentException e) {
-      // reported below
+      // Fall through to the generic error.
     }
     throw error(path, "expected " + form(type) + ", found " + found);
   }
@@ -232,7 +235,10 @@ final class ConfigBinder {
     return setting == null || setting.value().isEmpty() ? null : new StringNode(setting.value());
   }
 
-  /** A single text means {@code listen}, which also has the endpoint's default. */
+  /**
+   * Expands an endpoint to its mapping form. A plain string, or else the endpoint's default,
+   * supplies the {@code listen} address.
+   */
   private static ObjectNode endpointKeys(@Nullable JsonNode value, @Nullable JsonNode byDefault) {
     ObjectNode keys = value instanceof ObjectNode both ? both : EMPTY.objectNode();
     JsonNode listen = value instanceof StringNode ? value : byDefault;

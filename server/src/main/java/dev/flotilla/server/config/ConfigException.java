@@ -5,7 +5,8 @@ import dev.flotilla.server.ServerException.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An invalid configuration. The message begins with its source: file and line, variable or flag.
+ * Thrown when the configuration is invalid. The message begins with the origin of the bad value: a
+ * file and line, an environment variable or a flag.
  */
 public final class ConfigException extends ServerException {
   private static final long serialVersionUID = 1;

@@ -13,14 +13,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The balancers that a cluster file describes, and which of them a process is. */
+/**
+ * Finds the balancers that a cluster file describes, and determines which of them the current
+ * process is. A <em>listed</em> balancer has a named entry in the file's {@code balancers} list. An
+ * <em>unlisted</em> balancer takes its addresses from the {@code balancer} section, which also
+ * holds the settings that all balancers share.
+ */
 public final class FileBalancers {
   private FileBalancers() {}
 
-  /** The unlisted balancer if there is one, and then the listed ones. */
+  /** Returns the unlisted balancer, if there is one, followed by the listed balancers. */
   public static List<NamedBalancer> all(ClusterConfig config) {
     List<NamedBalancer> all = new ArrayList<>(config.balancers());
-    // Beside a list, the default address could lead a command to another cluster on this machine.
+    // If the file lists balancers, omit the default address: it could direct a CLI command to
+    // another cluster on this machine.
     if (config.balancers().isEmpty() || setsHttp(config)) {
       all.addFirst(config.balancer().addresses());
     }
@@ -28,8 +34,8 @@ public final class FileBalancers {
   }
 
   /**
-   * Whether the section {@code balancer} describes a balancer, and not only the settings of the
-   * listed ones.
+   * Returns whether the {@code balancer} section describes an unlisted balancer, rather than only
+   * the shared settings.
    */
   public static boolean hasUnlisted(ClusterConfig config) {
     Balancer section = config.balancer();
@@ -42,14 +48,14 @@ public final class FileBalancers {
     return config.balancers().stream().filter(each -> each.name().equals(name)).findFirst();
   }
 
-  /** The advertised {@code host:port}; empty for a closed port. */
+  /** Returns the advertised {@code host:port}, or an empty string if the port is not configured. */
   public static String advertised(@Nullable Endpoint port) {
     return port == null ? "" : port.advertise().toString();
   }
 
   /**
-   * Names the balancer of {@code flotilla up}, so that it stays the same member when its ports
-   * change.
+   * Gives the balancer of a local cluster ({@code flotilla up}) a fixed name if it has none, so
+   * that it keeps its identity when its ports change.
    */
   public static ClusterConfig ofLocalCluster(ClusterConfig config) {
     Balancer section = config.balancer();
@@ -59,23 +65,24 @@ public final class FileBalancers {
   }
 
   /**
-   * One balancer's view of the cluster file.
+   * The cluster file as it applies to one balancer.
    *
-   * @param config has this balancer's name and addresses in the section {@code balancer}
-   * @param overrides those that the file was read with
-   * @param ignoredPorts the keys of ports that the file's section {@code balancer} opens, but this
-   *     balancer does not
+   * @param config the configuration, with this balancer's name and addresses in the {@code
+   *     balancer} section
+   * @param overrides the overrides with which the file was read
+   * @param ignoredPorts the keys of ports that the file's {@code balancer} section configures, but
+   *     that this balancer does not open
    */
   public record Selection(ClusterConfig config, Overrides overrides, List<String> ignoredPorts) {}
 
   /**
-   * Reads the cluster file for a balancer's process. Overrides such as {@code balancer.redis} apply
-   * to that balancer, also if it is listed.
+   * Reads the cluster file for a balancer process. Overrides such as {@code balancer.redis} apply
+   * to that balancer even if it is listed.
    *
-   * @param name null = the setting {@code balancer.name}, or else the only listed balancer of this
-   *     machine
-   * @param isLocal tells whether a host is this machine
-   * @throws ServerException when the file does not tell the balancer's addresses
+   * @param name the balancer's name, or null to use {@code balancer.name}, or else the only listed
+   *     balancer on this machine
+   * @param isLocal tests whether a host is this machine
+   * @throws ServerException if the balancer's addresses cannot be determined
    */
   public static Selection select(
       Function<Overrides, ClusterConfig> read,
@@ -102,7 +109,7 @@ public final class FileBalancers {
             .toList());
   }
 
-  /** The name of the listed balancer that a process is, or null if it is an unlisted one. */
+  /** Returns this process's name in the {@code balancers} list, or null if it is unlisted. */
   private static @Nullable String listedName(
       Function<Overrides, ClusterConfig> read,
       @Nullable String name,
@@ -125,7 +132,7 @@ public final class FileBalancers {
         : ofThisMachine(file, wanted, isLocal).name();
   }
 
-  /** Whether {@code balancer.http} differs from its default. */
+  /** Returns whether {@code balancer.http} differs from its default. */
   public static boolean setsHttp(ClusterConfig config) {
     return !config.balancer().advertise().toString().equals(Balancer.DEFAULT_HTTP);
   }

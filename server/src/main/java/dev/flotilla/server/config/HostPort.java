@@ -7,8 +7,8 @@ import java.util.Optional;
 /**
  * A TCP address.
  *
- * @param host a name or an address; IPv6 without brackets
- * @param port 1 to 65535
+ * @param host a host name or an IP address; an IPv6 address has no brackets
+ * @param port the port, from 1 to 65535
  */
 public record HostPort(String host, int port) {
 
@@ -21,7 +21,7 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Parses {@code host:port} or {@code [v6]:port}; empty when the text is neither. */
+  /** Parses {@code host:port} or {@code [IPv6]:port}, and returns empty if the text is neither. */
   public static Optional<HostPort> parse(String text) {
     int colon = text.lastIndexOf(':');
     if (colon <= 0) {
@@ -40,12 +40,12 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Whether this address is only for listening and cannot be dialled. */
+  /** Returns whether this is a wildcard address, which can be bound but not connected to. */
   public boolean isWildcard() {
     return host.equals("0.0.0.0") || host.equals("::") || host.equals("*");
   }
 
-  /** Whether the host resolves to a loopback address; false if it does not resolve. */
+  /** Returns whether the host resolves to a loopback address, or false if it does not resolve. */
   public boolean isLoopback() {
     InetAddress address = new InetSocketAddress(host, port).getAddress();
     return address != null && address.isLoopbackAddress();

@@ -1,13 +1,13 @@
 package dev.flotilla.server.config;
 
 /**
- * An invalid value of a key, thrown by the record that contains it. {@link ConfigBinder} adds where
- * the value came from.
+ * Thrown by a configuration record when one of its keys has an invalid value. {@link ConfigBinder}
+ * catches the exception and adds the value's origin, such as the file and line.
  */
 public final class InvalidSetting extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 
-  /** The key's path, starting at the record that throws. */
+  /** The key's path, relative to the record that throws. */
   final String key;
 
   final String problem;

@@ -14,13 +14,13 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The cluster layout of {@code flotilla up}. Groups get nodes in order (g1 = n1 n2 n3, g2 = n4 n5
- * n6), wrapping around to n1 when nodes run out. The {@code MVCC} groups {@value #ETCD} and {@code
- * meta} each use three evenly spaced nodes. All processes listen on loopback, and all ports shift
- * with the base port.
+ * The topology and ports of the single-machine cluster that {@code flotilla up} runs. The sharded
+ * ({@code KV}) groups are assigned nodes in order (g1 = n1 n2 n3, g2 = n4 n5 n6), wrapping around
+ * to n1. The two {@code MVCC} groups, {@value #ETCD} and the metadata group, each use three evenly
+ * spaced nodes. All processes listen on loopback, and all ports shift with the base port.
  *
- * @param basePort the balancer's port
- * @param nodes the number of nodes in total
+ * @param basePort the balancer's HTTP port
+ * @param nodes the total number of nodes
  */
 public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes) {
   public static final int BALANCER_PORT = 8080;
@@ -34,14 +34,17 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   private static final int MAX_NODES = 100;
   private static final int MAX_GROUPS = 1_000;
 
-  /** Higher than any KV group id. Group ids are stored in the log and must never change. */
+  /**
+   * The etcd group's id, which is above every KV group id. Group ids are stored in the WAL and must
+   * never change.
+   */
   private static final int ETCD_ID = 1_001;
 
   static final int META_ID = 1_002;
 
   private static final int MVCC_NODES = 3;
 
-  /** A layout in which groups share no nodes. */
+  /** Creates a layout in which the KV groups share no nodes. */
   public LocalLayout(int basePort, int groups, int nodesPerGroup) {
     this(
         basePort,
@@ -77,8 +80,8 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /**
-   * The layout that a cluster was founded with, at its present ports. Empty if no layout gives its
-   * groups and their nodes, as for a file that was written by hand.
+   * Infers the layout with which a cluster was bootstrapped, using its current ports. Returns empty
+   * if no layout produces the cluster's groups and nodes, as with a hand-written file.
    */
   public static Optional<LocalLayout> of(ClusterConfig stored) {
     List<Group> kv = stored.groups(GroupKind.KV);
@@ -106,7 +109,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         && one.directory().equals(other.directory());
   }
 
-  /** The configuration of a new cluster. */
+  /** Returns the configuration of a new cluster. */
   public ClusterConfig config(String clusterId, Path directory) {
     List<Group> all = kvGroups();
     all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, spread(1)));
@@ -123,7 +126,11 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         Tuning.DEFAULT);
   }
 
-  /** The configuration of a new cluster that waits for a backup with these keyspaces. */
+  /**
+   * Returns the configuration of a new cluster that waits for a backup to be restored into it.
+   *
+   * @param keyspaces the names of the backup's etcd keyspaces, each of which needs an MVCC group
+   */
   public ClusterConfig restoring(String clusterId, Path directory, List<String> keyspaces) {
     ClusterConfig plain = config(clusterId, directory);
     List<Group> all = new ArrayList<>(plain.groups());
@@ -136,7 +143,10 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return plain.with(all, plain.nodes()).withBootstrap(false);
   }
 
-  /** The stored cluster in this layout. It keeps its settings, MVCC groups and joined nodes. */
+  /**
+   * Applies this layout to an existing cluster's configuration, keeping the settings, the MVCC
+   * groups and the nodes that joined later.
+   */
   public ClusterConfig config(Path directory, ClusterConfig stored) {
     List<Group> allGroups = kvGroups();
     allGroups.addAll(stored.groups(GroupKind.MVCC));
@@ -158,7 +168,10 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         stored.tuning());
   }
 
-  /** A cluster of format 1 with the group {@value #ETCD}, on the nodes of its first group. */
+  /**
+   * Adds the {@value #ETCD} group, which clusters with data format 1 lack, on the nodes of the
+   * first group.
+   */
   public static ClusterConfig withEtcdGroup(ClusterConfig stored) {
     if (stored.etcdGroup().isPresent()) {
       return stored;
@@ -177,7 +190,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         stored.tuning());
   }
 
-  /** Shifts a joined node's ports along with the base port, if both are on 127.0.0.1. */
+  /** Shifts the ports of a node that joined later, provided that both of them are on 127.0.0.1. */
   private static Node moved(Node node, int by) {
     if (by == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {
       return node;
@@ -232,9 +245,9 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /**
-   * Where a local balancer with this HTTP port serves Redis's clients, unless it is told otherwise;
-   * empty if that is a privileged port. The cluster file does not record it: further balancers read
-   * the same file, and earlier releases refuse the key.
+   * Returns the default Redis address of a local balancer with the given HTTP port, or empty if
+   * that would be a privileged port. The address is not written to the cluster file, because
+   * additional balancers read the same file and earlier releases reject the key.
    */
   public static Optional<Endpoint> redisBeside(int httpPort) {
     int port = REDIS_PORT + httpPort - BALANCER_PORT;

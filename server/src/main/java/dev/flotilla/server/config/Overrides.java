@@ -12,14 +12,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values that replace those of the cluster file. Every key has a path ({@code timings.heartbeat},
- * {@code nodes.n1.grpc.listen}). The flag {@code --set path=value} takes precedence over the
- * environment variable {@code FLOTILLA_TIMINGS_HEARTBEAT}.
+ * Command-line flags and environment variables that override values of the cluster file. Every key
+ * has a path, such as {@code timings.heartbeat} or {@code nodes.n1.grpc.listen}. The flag {@code
+ * --set path=value} takes precedence over the environment variable, such as {@code
+ * FLOTILLA_TIMINGS_HEARTBEAT}. An address can be set as a whole or through its {@code listen} and
+ * {@code advertise} parts.
  */
 public final class Overrides {
   private static final String PREFIX = "FLOTILLA_";
 
-  /** Variables that other parts of the program read; they are not keys of the file. */
+  /** Environment variables that other parts of the program read, and that override no key. */
   private static final Set<String> RESERVED =
       Set.of(
           "FLOTILLA_JAVA_OPTS",
@@ -43,15 +45,22 @@ public final class Overrides {
           "FLOTILLA_NODE_ZONE",
           "FLOTILLA_TOKEN");
 
-  /** Not a process's own certificate, and nothing that opens a port or founds a group. */
+  /**
+   * The paths whose overrides other processes inherit. The pattern excludes a process's own
+   * certificate, and the settings that open a port or bootstrap a group.
+   */
   private static final Pattern OF_NODES =
       Pattern.compile("cluster|data-dir|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
 
   private final Map<String, String> flags;
   private final Map<String, String> environment;
+
+  /** The overrides inherited from a running cluster, which have the lowest precedence. */
   private final Map<String, String> ofCluster;
+
   private Set<String> knownPaths = Set.of();
 
+  /** An override's text, and a description of where it came from for error messages. */
   record Value(String where, String text) {}
 
   private Overrides(
@@ -66,8 +75,10 @@ public final class Overrides {
   }
 
   /**
-   * @param sets of the form {@code path=value}
-   * @param environment of the process
+   * Parses the overrides of a process.
+   *
+   * @param sets the arguments of the {@code --set} flags, each of the form {@code path=value}
+   * @param environment the process's environment variables
    */
   public static Overrides of(List<String> sets, Map<String, String> environment) {
     Map<String, String> flags = new LinkedHashMap<>();
@@ -89,9 +100,9 @@ public final class Overrides {
   }
 
   /**
-   * The overrides that another process needs to find the cluster's nodes and be accepted by them,
-   * by path. A variable that a flag has replaced is listed under its own name, so that {@link
-   * #over} can ignore it too. The overrides are known once a file has been read with these
+   * Returns, by path, the overrides that another process needs to find the cluster's nodes and be
+   * accepted by them. A variable that a flag has superseded is listed under the variable's name, so
+   * that {@link #over} can ignore it too. The result is empty until a file has been read with these
    * overrides.
    */
   public Map<String, String> ofNodes() {
@@ -113,9 +124,10 @@ public final class Overrides {
   }
 
   /**
-   * Adds the {@link #ofNodes} of a running cluster. Flags and variables win, also when they give an
-   * address whole and the cluster in parts. Variables that the cluster was started with are left
-   * out, because its flags may have replaced them.
+   * Returns a copy that falls back to the {@link #ofNodes} overrides of a running cluster. This
+   * process's flags and variables take precedence, even if they set an address as a whole and the
+   * cluster set its parts. Variables with which the cluster was also started are dropped, because
+   * the cluster's flags may have superseded them.
    */
   public Overrides over(Map<String, String> running) {
     Map<String, String> variables = new TreeMap<>(environment);
@@ -132,8 +144,9 @@ public final class Overrides {
   }
 
   /**
-   * Whether a flag for a whole address replaces the variable for this part of it. A variable for
-   * {@code advertise} completes the flag instead if it stands alone, or if the flag is a wildcard.
+   * Returns whether a flag for a whole address supersedes the variable for the given part of that
+   * address. An {@code advertise} variable complements the flag instead if there is no {@code
+   * listen} variable, or if the flag is a wildcard address.
    */
   private boolean isReplacedByWholeAddress(String path) {
     String whole = wholeAddress(path);
@@ -145,14 +158,14 @@ public final class Overrides {
                 && HostPort.parse(flag).filter(HostPort::isWildcard).isEmpty()));
   }
 
-  /** Whether a flag or a variable sets this key, perhaps to nothing. */
+  /** Returns whether the key is overridden, possibly with an empty value. */
   public boolean sets(String path) {
     return at(path) != null;
   }
 
   /**
-   * Redirects the overrides of the ports in {@code balancer} to a listed balancer; null = drops
-   * them.
+   * Returns a copy in which the port overrides of the {@code balancer} section apply to the named
+   * entry of the {@code balancers} list, or are dropped if the name is null.
    */
   Overrides withPortsOf(@Nullable String listed) {
     Map<String, String> newFlags = new LinkedHashMap<>(flags);
@@ -170,7 +183,7 @@ public final class Overrides {
     return new Overrides(newFlags, variables, ofCluster);
   }
 
-  /** The override for a path; null = none. */
+  /** Returns the override for a path, or null if there is none. */
   @Nullable Value at(String path) {
     String flag = flags.get(path);
     if (flag != null) {
@@ -186,7 +199,9 @@ public final class Overrides {
   }
 
   /**
-   * @throws ConfigException when a flag names no key
+   * Records the valid key paths, and checks the flags against them.
+   *
+   * @throws ConfigException if a flag refers to an unknown key
    */
   void rejectUnknownFlags(Set<String> paths) {
     knownPaths = paths;
@@ -199,8 +214,8 @@ public final class Overrides {
   }
 
   /**
-   * {@code FLOTILLA_} variables that match no key. They are not errors, because orchestrators set
-   * such variables for a service called flotilla.
+   * Returns the {@code FLOTILLA_} variables that match no key. Such variables are not errors,
+   * because orchestrators set them for a service called flotilla.
    */
   public List<String> unusedVariables() {
     Set<String> known = knownPaths.stream().map(Overrides::variable).collect(Collectors.toSet());

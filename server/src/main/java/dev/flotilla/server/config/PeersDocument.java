@@ -9,9 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format {@code {"peers":[{"id":0,"address":"127.0.0.1:8080"}, …]}}: one group, with ids from 0
- * or 1. Each address is a node's HTTP port, which also serves the line protocol. In a file in which
- * a peer has {@code http}, each address is a node's gRPC port instead.
+ * The schema of a simplified cluster file, {@code {"peers":[{"id":0,"address":"127.0.0.1:8080"},
+ * …]}}, which describes a single group with peer ids starting at 0 or 1. Each {@code address} is a
+ * node's HTTP port, which also accepts one-line text commands. If any peer has an {@code http} key,
+ * each {@code address} is the node's gRPC port instead.
  */
 public record PeersDocument(
     List<Peer> peers,
@@ -39,7 +40,10 @@ public record PeersDocument(
       @Nullable HostPort grpc,
       @Nullable HostPort http) {
 
-    /** This peer of a file with {@code http}, with its HTTP port as its address. */
+    /**
+     * Converts a peer whose {@code address} is its gRPC port to the normal form, in which {@code
+     * address} is its HTTP port.
+     */
     Peer addressedByHttp() {
       InvalidSetting.unless(
           grpc == null,
@@ -54,8 +58,8 @@ public record PeersDocument(
     }
 
     /**
-     * Defaults to the HTTP port minus the offset that {@code flotilla up} uses. Adds the offset
-     * instead if the result would be below 1024.
+     * Returns the gRPC address. The default is the HTTP port minus the offset that {@code flotilla
+     * up} uses between the two ports, or plus the offset if the result would be below 1024.
      */
     HostPort grpcAddress() {
       int offset = LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
@@ -65,12 +69,12 @@ public record PeersDocument(
     }
   }
 
-  /** The default address depends on the peers; see {@link #freeAddress}. */
+  /** The {@code balancer} section. Without it, {@link #freeAddress} chooses the address. */
   public record PeersBalancer(Endpoint http) {}
 
   /**
-   * Node ids start at 1, because 0 means none. If the file has a peer 0, all ids are shifted by
-   * one; names are not.
+   * Converts this document to the full schema. Node id 0 means "no node", so if the file has a peer
+   * 0, all ids are incremented. The node names keep the original numbers.
    */
   public ClusterDocument toCluster() {
     int shift = peers.stream().anyMatch(peer -> peer.id == 0) ? 1 : 0;
@@ -106,7 +110,8 @@ public record PeersDocument(
   }
 
   /**
-   * Port 8080, or the next one that no peer uses: such files often give the peers ports from 8080.
+   * Returns the first port from 8080 upwards that no peer uses. Peer lists often start at 8080
+   * themselves.
    */
   private Endpoint freeAddress() {
     int port = LocalLayout.BALANCER_PORT;

@@ -7,10 +7,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The section {@code placement} of the cluster file: the first values of the {@link
- * PlacementSettings}, which also checks them. A key that is null has its default.
+ * The {@code placement} section of the cluster file, which controls automatic repair and
+ * rebalancing. The section gives the initial values of the {@link PlacementSettings}, which
+ * documents and validates them. A null component means the default.
  *
- * @param nodeSet is no such setting, but the set of the node that reads it
+ * @param nodeSet the name of the node set (a pool of nodes within which replicas are moved) to
+ *     which the local node belongs. Unlike the other keys, this is not a cluster-wide setting
  */
 public record PlacementSection(
     @Nullable String paused,
@@ -31,7 +33,9 @@ public record PlacementSection(
     @Nullable String nodeSet) {
 
   /**
-   * @throws InvalidSetting for a value that its key cannot have
+   * Parses the section's values.
+   *
+   * @throws InvalidSetting if a value is invalid
    */
   PlacementSettings settings() {
     Map<String, @Nullable String> given = new LinkedHashMap<>();

@@ -12,17 +12,22 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Validates the ports of a cluster file: others can dial each address, and find a single socket
- * with something to serve.
+ * Validates the ports of a cluster file. Each advertised address must be unique and not a wildcard,
+ * and the group or port that it depends on must exist.
  */
 final class PortChecks {
-  /** One transaction hands over all of a balancer's master names. */
+  /**
+   * The maximum number of Sentinel master names, which is limited because a balancer hands all of
+   * them over to other balancers in one transaction.
+   */
   private static final int MAX_MASTERS = 32;
 
   private PortChecks() {}
 
   /**
-   * @throws InvalidSetting naming the first wrong key
+   * Checks the ports of all nodes and balancers.
+   *
+   * @throws InvalidSetting for the first invalid key
    */
   static void check(ClusterConfig config) {
     Map<HostPort, String> owners = new HashMap<>();
@@ -31,7 +36,8 @@ final class PortChecks {
       addSocket("nodes." + node.name() + ".http", node.http(), owners);
     }
     if (FileBalancers.hasUnlisted(config)) {
-      // A flag may repeat the address of a listed balancer, so the two kinds are not compared.
+      // A flag may give the "balancer" section the address of an entry in "balancers", so the
+      // section is not checked against those entries.
       checkBalancer("balancer.", config.balancer().addresses(), config, new HashMap<>(owners));
     }
     Set<String> names = new HashSet<>();
@@ -90,7 +96,10 @@ final class PortChecks {
     }
   }
 
-  /** Sentinel's events separate their fields with spaces, and its INFO with commas. */
+  /**
+   * Checks the Sentinel master names. Spaces and commas are forbidden, because they separate fields
+   * in Sentinel's events and INFO output.
+   */
   private static void checkMasters(List<String> names) {
     if (names.size() > MAX_MASTERS
         || new HashSet<>(names).size() < names.size()

@@ -8,14 +8,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the certificates that the cluster file names for a process. */
+/** Loads the TLS certificates that the cluster file configures for a process. */
 public final class ProcessCredentials {
-  /** The certificate of an operator, which the command line uses. */
+  /** The name of the operator's certificate, which the CLI uses. */
   public static final String ADMIN = "admin";
 
   public static final String BALANCER = "balancer";
 
-  /** The certificate of the backup agent. */
+  /** The name of the certificate of the process that takes backups. */
   public static final String BACKUP = "backup";
 
   static {
@@ -28,10 +28,10 @@ public final class ProcessCredentials {
   private ProcessCredentials() {}
 
   /**
-   * Loads the credentials; returns null when the cluster has no TLS.
+   * Loads the credentials, or returns null if the cluster does not use TLS.
    *
-   * @param name of the process, as in {@code n1} or {@code balancer/b1}
-   * @throws ServerException when a file is missing or wrong
+   * @param name the process's name, such as {@code n1} or {@code balancer/b1}
+   * @throws ServerException if a file is missing or invalid
    */
   public static @Nullable Credentials load(ClusterConfig config, String name) {
     ClusterConfig.Tls tls = config.security().tls();
@@ -66,7 +66,7 @@ public final class ProcessCredentials {
     return load(config, onlyShared ? BALANCER : BALANCER + "/" + name);
   }
 
-  /** What to do about a certificate or key that exists but may not be read. */
+  /** Returns the advice to show when file permissions prevent reading a certificate or key. */
   public static String deniedAdvice() {
     return "Keep the file, and let the user %s read it and its folder."
         .formatted(System.getProperty("user.name"));

@@ -5,14 +5,17 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The default and the bounds of a key, written as in the cluster file. */
+/**
+ * Declares the default value and the bounds of a configuration key, in the syntax of the YAML
+ * cluster file.
+ */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Setting {
-  /** The default; empty = none. A list with this annotation is empty by default. */
+  /** The default value, or empty if there is none. An annotated list defaults to the empty list. */
   String value() default "";
 
-  /** The minimum number or size; needs {@link #max}. */
+  /** The minimum number or size, which is checked only if {@link #max} is set. */
   String min() default "";
 
   String max() default "";

@@ -12,20 +12,28 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sections {@code timings}, {@code limits}, {@code reads} and {@code placement} of the cluster
- * file. Each component is a key; a {@code long} is a size in bytes, an {@code int} a count.
+ * The {@code timings}, {@code limits}, {@code reads} and {@code placement} sections of the cluster
+ * file, and their conversion to the options of a node's components. Each record component is a key
+ * that {@code docs/reference/configuration.md} describes. A {@code long} is a size in bytes, and an
+ * {@code int} is a count.
  */
 public record Tuning(
     Timings timings, Limits limits, Reads reads, @Nullable PlacementSection placement) {
   public static final Tuning DEFAULT = ClusterYaml.defaults(Tuning.class);
 
-  /** Upper bound for a command's session, condition and framing. */
+  /** An upper bound on the size of a command's client session, condition and framing. */
   private static final int COMMAND_OVERHEAD_BYTES = 12 << 10;
 
-  /** The writes that a client combines into one command fit, however small values must be. */
+  /**
+   * The payload size that is always allowed, so that a client's batch of writes fits into one
+   * command however low the value size limit is.
+   */
   private static final int BATCH_BYTES = 96 << 10;
 
-  /** The defaults are for 256 MiB of heap, of which a collector reports a little less. */
+  /**
+   * The heap size below which the default queue limits are reduced. The defaults assume 256 MiB,
+   * for which the garbage collector reports a little less.
+   */
   private static final long SMALL_HEAP_BYTES = 224 << 20;
 
   public record Timings(
@@ -87,7 +95,10 @@ public record Tuning(
           "expected at least segment-bytes: the log has one file or more");
     }
 
-    /** The longest value that this process lets in. The cluster's own limit may be lower. */
+    /**
+     * Returns the largest value size that this process accepts. The cluster-wide limit may be
+     * lower.
+     */
     public int maxValueBytes() {
       return valueBytes == null ? ValueLimits.MAX_BYTES : valueBytes.intValue();
     }
@@ -95,7 +106,7 @@ public record Tuning(
 
   public record Reads(@Setting("false") boolean lease) {}
 
-  /** The same without {@code limits.value-bytes}. */
+  /** Returns a copy in which {@code limits.value-bytes} is not set. */
   public Tuning withoutValueLimit() {
     Limits rest =
         new Limits(
@@ -118,7 +129,7 @@ public record Tuning(
     return new Tuning(timings, rest, reads, placement);
   }
 
-  /** For a heap of the usual size or more. */
+  /** Returns the Raft options without any reduction for a small heap. */
   public RaftOptions raft() {
     return raft(Long.MAX_VALUE);
   }
@@ -129,26 +140,31 @@ public record Tuning(
         timings.heartbeat.toNanos(),
         timings.electionTimeoutMin.toNanos(),
         timings.electionTimeoutMax.toNanos(),
-        // Shorter timeout after the connection to the leader breaks: it has probably failed.
+        // The election timeout is shorter after the connection to the leader breaks, because the
+        // leader has probably failed.
         nanos(timings.leaderLostElection, timings.electionTimeoutMin.toNanos() * 3 / 10),
         base.maxAppendBytes(),
         base.maxInflightBytes(),
         base.maxInflightAppends(),
         queue(limits.uncommittedBytes, DEFAULT.limits.uncommittedBytes, heapBytes),
         queue(limits.logCacheBytes, DEFAULT.limits.logCacheBytes, heapBytes),
-        // The group serves nothing during a transfer.
+        // The transfer timeout bounds an outage: a group serves no requests during a leadership
+        // transfer.
         nanos(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
         reads.lease,
         timings.leaseMargin.toNanos(),
         base.quiesce());
   }
 
-  /** What the first driver records in {@code meta}. */
+  /** Returns the replica placement settings that a new cluster stores in its metadata group. */
   public PlacementSettings firstPlacement() {
     return placement == null ? PlacementSettings.DEFAULT : placement.settings();
   }
 
-  /** The set of nodes within which the planner moves this node's replicas; empty = none. */
+  /**
+   * Returns the name of the pool of nodes within which automatic placement moves this node's
+   * replicas, or an empty string if none is set.
+   */
   public String nodeSet() {
     String set = placement == null ? null : placement.nodeSet();
     return set == null ? "" : set;
@@ -167,7 +183,10 @@ public record Tuning(
         nanos(timings.snapshotStall, base.stallNanos()));
   }
 
-  /** A queue's default limit is a quarter as large in a small heap. A given limit stays. */
+  /**
+   * Returns a queue's size limit. The default is divided by four on a small heap; any other value
+   * is returned unchanged.
+   */
   private static long queue(long bytes, long defaultBytes, long heapBytes) {
     return bytes == defaultBytes && heapBytes < SMALL_HEAP_BYTES ? bytes / 4 : bytes;
   }
@@ -176,7 +195,10 @@ public record Tuning(
     return given == null ? otherwise : given.toNanos();
   }
 
-  /** The largest command or query of a group; the state machine's own limits are a bit smaller. */
+  /**
+   * Returns the maximum size of a group's commands and queries. The state machine's own limits are
+   * slightly lower.
+   */
   public int maxCommandBytes(GroupKind kind) {
     long payload =
         switch (kind) {

@@ -20,11 +20,12 @@ import tools.jackson.databind.node.StringNode;
 import tools.jackson.dataformat.yaml.YAMLParser;
 
 /**
- * A YAML or JSON document that knows the line of each value. Every scalar is text, because the type
- * of its key decides what {@code 1e3} or {@code no} means. Keys may have any letter case.
+ * A parsed YAML or JSON document that records the line of each value, for error messages. Every
+ * scalar is kept as text, because the type of its key decides what {@code 1e3} or {@code no} means.
+ * Keys are case-insensitive.
  */
 final class YamlTree {
-  /** Indentation, quoted text, which keeps its tabs, and all other tabs. */
+  /** Matches indentation, a quoted string (whose tabs must be preserved), or any other tab. */
   private static final Pattern TABS =
       Pattern.compile(
           "(?m)(?<indentation>^[ \t]++(?=[^#\\s]))|\"(?:[^\"\\\\\n]++|\\\\.)*+\"|'[^'\n]*+'|(?<blanks>\t)");
@@ -34,7 +35,9 @@ final class YamlTree {
   private final ObjectNode root;
 
   /**
-   * @throws ConfigException when the text is not one valid mapping
+   * Parses a document.
+   *
+   * @throws ConfigException if the text is not a single valid mapping
    */
   YamlTree(String name, String text) {
     this.name = name;
@@ -45,7 +48,9 @@ final class YamlTree {
     return root;
   }
 
-  /** The file and line of a value, or {@code otherwise} for one that is not from the file. */
+  /**
+   * Returns the file and line of a value, or {@code otherwise} if the value is not from the file.
+   */
   String originOf(@Nullable JsonNode value, String otherwise) {
     return origins.getOrDefault(value, otherwise);
   }
@@ -55,8 +60,8 @@ final class YamlTree {
   }
 
   /**
-   * JSON may have tabs wherever it has blanks, and YAML everywhere but in its indentation. The YAML
-   * parser refuses most of them.
+   * Replaces legal tabs with spaces, because the YAML parser rejects most of them. JSON allows a
+   * tab wherever it allows a space, and YAML does so except in indentation.
    */
   private static String withoutTabs(String text) {
     boolean isJson = text.stripLeading().startsWith("{");
@@ -80,7 +85,10 @@ final class YamlTree {
     }
   }
 
-  /** Names two mistakes that are hard to see, and that the parser reports as something else. */
+  /**
+   * Throws a specific error for a C-style comment or a no-break space. Both mistakes are hard to
+   * spot, and the parser reports them misleadingly.
+   */
   private void refuseLookAlikes(String text, ConfigException cause) {
     List<String> lines = text.lines().toList();
     for (int i = 0; i < lines.size(); i++) {
@@ -104,7 +112,7 @@ final class YamlTree {
     return hasTab ? "the line is indented with a tab; use spaces" : withoutGuess(yaml.getProblem());
   }
 
-  /** The parser takes any stray character for an attempt to indent. */
+  /** Removes the hint about indentation that the parser adds for any unexpected character. */
   private static String withoutGuess(String problem) {
     return problem.replaceFirst("\\.? \\(Do not use .* for indentation\\)", "");
   }

@@ -8,15 +8,16 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** JSON documents as {@code -o json} prints them: one per line, with keys in the order given. */
+/**
+ * Builds, writes and parses JSON. Documents are written as the CLI's {@code -o json} option prints
+ * them: on one line, with keys in insertion order.
+ */
 public final class Json {
   public static final JsonMapper MAPPER = JsonMapper.builder().build();
 
   private Json() {}
 
-  /**
-   * @param keysAndValues alternating keys and values
-   */
+  /** Returns an insertion-ordered map of the given alternating keys and values. */
   public static Map<String, @Nullable Object> object(@Nullable Object... keysAndValues) {
     Map<String, @Nullable Object> object = new LinkedHashMap<>();
     for (int i = 0; i < keysAndValues.length; i += 2) {
@@ -29,7 +30,7 @@ public final class Json {
     return MAPPER.writeValueAsString(document);
   }
 
-  /** Empty when the bytes are not a JSON object. */
+  /** Parses a JSON object, or returns empty if the bytes are anything else. */
   public static Optional<ObjectNode> parseObject(byte[] bytes) {
     try {
       return MAPPER.readTree(bytes) instanceof ObjectNode object

@@ -1,4 +1,4 @@
-/** JSON documents of servers and commands. */
+/** JSON serialization helpers for the servers and the CLI. */
 @NullMarked
 package dev.flotilla.server.json;
 

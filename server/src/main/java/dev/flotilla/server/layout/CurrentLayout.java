@@ -21,15 +21,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The cluster as it is: groups, members, slots and nodes from {@code meta}, with the addresses and
- * settings of the cluster file.
+ * The cluster's current layout (its groups, members, slots and nodes) from the metadata group,
+ * merged with the addresses and settings of the cluster file. Below the feature level (the
+ * cluster-wide format version) of release 0.2, the groups and nodes are those of the file.
  *
- * @param config has the groups that exist, with their members as their nodes, and the nodes that
- *     are not removed. It is for looking things up and founds nothing
+ * @param config the file's configuration with the current groups and members, and without removed
+ *     nodes. It serves lookups only, and is not used to bootstrap groups
  * @param message the layout as nodes send it to clients
  */
 public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout message) {
-  /** For a process that knows only the cluster file. */
+  /** Returns the layout that the cluster file alone defines. */
   public static CurrentLayout of(ClusterConfig file) {
     Layout layout = FileLayout.of(file);
     return new CurrentLayout(file, layout, layout.toProto());
@@ -60,7 +61,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
   }
 
   /**
-   * @param answer of a node
+   * Merges a layout that a node has reported with the cluster file, whose addresses take
+   * precedence.
    */
   public static CurrentLayout of(ClusterConfig file, ClusterLayout answer) {
     SortedMap<Integer, ClusterConfig.Node> nodes = nodes(file, answer);
@@ -84,12 +86,18 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     return new CurrentLayout(config, layout, built);
   }
 
-  /** The newest layout in the folders of the file's nodes, for a cluster on this machine. */
+  /**
+   * Returns the newest layout cached in any node's data directory, for a cluster that runs on this
+   * machine.
+   */
   public static CurrentLayout lastKnown(ClusterConfig file) {
     return lastKnown(file, file.nodes());
   }
 
-  /** The newest layout in the folders of these nodes. */
+  /**
+   * Returns the newest layout cached in the given nodes' data directories, or the file's layout if
+   * there is none.
+   */
   public static CurrentLayout lastKnown(ClusterConfig file, List<ClusterConfig.Node> nodes) {
     return nodes.stream()
         .flatMap(node -> LayoutFile.read(node.directory()).stream())
@@ -98,7 +106,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
         .orElseGet(() -> of(file));
   }
 
-  /** The nodes of the file that the cluster has not removed. */
+  /** Returns the nodes of the file that have not been removed from the cluster. */
   public List<ClusterConfig.Node> remainingOf(ClusterConfig file) {
     return file.nodes().stream().filter(node -> config.known(node.id()).isPresent()).toList();
   }
@@ -128,7 +136,10 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     return nodes;
   }
 
-  /** A layout has no weights, so a group that the file lacks shows the default. */
+  /**
+   * Converts a group to its configuration form. A layout has no weights, so a group that is not in
+   * the file gets the default weight.
+   */
   private static ClusterConfig.Group group(ClusterConfig file, GroupView group) {
     int weight =
         file.group(group.name())

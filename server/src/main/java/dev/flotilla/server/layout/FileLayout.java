@@ -14,15 +14,16 @@ import dev.flotilla.server.config.Tuning;
 import java.util.List;
 
 /**
- * The cluster as its file founds it. This is the only place that computes slots from the file, so
- * the placement on the hash ring is a fixed format.
+ * Derives a cluster's initial layout (its groups, members and slot assignments) from the cluster
+ * file. This is the only place that computes slots from the file, so the placement on the
+ * consistent hash ring is a fixed format that must not change.
  */
 public final class FileLayout {
   private static final long FIRST_EPOCH = 1;
 
   private FileLayout() {}
 
-  /** The layout with which a process starts when it knows nothing of {@code meta}. */
+  /** Returns the layout that a process uses until it has read the metadata group. */
   public static Layout of(ClusterConfig config) {
     return new Layout(
         config.clusterId(),
@@ -39,13 +40,14 @@ public final class FileLayout {
             .toList());
   }
 
-  /** The first records of {@code meta}. */
+  /** Returns the state with which the metadata group of a new cluster is bootstrapped. */
   public static Genesis genesis(ClusterConfig config) {
     return genesis(config, settings(config.tuning()));
   }
 
   /**
-   * The same for data that is upgraded or restored. Only the file may raise its limit of values.
+   * Returns the initial state for a cluster whose data is upgraded or restored. The value size
+   * limit is raised only if the file sets it explicitly.
    */
   public static Genesis genesisOfExisting(ClusterConfig config) {
     Tuning.Limits limits = config.tuning().limits();
@@ -64,7 +66,7 @@ public final class FileLayout {
         .toList();
   }
 
-  /** A node's record, without the incarnation of its folder. */
+  /** Returns a node's metadata record, without the incarnation (the id of its data directory). */
   public static NodeSpec spec(ClusterConfig.Node node) {
     return NodeSpec.newBuilder()
         .setId(node.id())
@@ -76,7 +78,7 @@ public final class FileLayout {
   }
 
   /**
-   * The state machines' size limits at the founding. A configured limit below {@link
+   * Returns the state machines' size limits at bootstrap. A configured limit below {@link
    * KvSettings#DEFAULT} is enforced only by the balancer, so that it can be raised later.
    */
   public static Settings settings(Tuning tuning) {

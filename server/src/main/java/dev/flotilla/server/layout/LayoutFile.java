@@ -20,12 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@value #NAME} in a node's folder: the last state of the cluster that the node has seen,
- * without undecided moves. With it the node opens its groups and finds {@code meta} whatever the
- * cluster file says. It is a copy: a node without it learns the state from the other nodes.
+ * Reads and writes the file {@value #NAME} in a node's data directory, which caches the last
+ * cluster state (groups, nodes and slots) that the node has seen. The file lets the node open its
+ * groups and find the metadata group regardless of what the cluster file says. A node without the
+ * file fetches the state from the other nodes.
  *
- * <p>Format: CRC32C of the rest (4 bytes), then the keys of {@code meta} as a {@code
- * RangeResponse}.
+ * <p>The format is a 4-byte CRC32C of the body, followed by the body: the metadata group's keys as
+ * a {@code RangeResponse}.
  */
 public final class LayoutFile {
   static final String NAME = "LAYOUT";
@@ -35,7 +36,10 @@ public final class LayoutFile {
 
   private LayoutFile() {}
 
-  /** Empty when the folder has no such file, or a damaged one. Needs no lock. */
+  /**
+   * Reads the cached state, or returns empty if the file is missing or corrupt. The caller need not
+   * hold the directory's lock.
+   */
   public static Optional<ClusterState> read(Path folder) {
     Path file = folder.resolve(NAME);
     try (InputStream in = Files.newInputStream(file)) {
@@ -54,9 +58,10 @@ public final class LayoutFile {
   }
 
   /**
-   * The state that the file would hold. The steps of a decided move may be repeated at any time. An
-   * undecided one is left out: a {@code meta} that is restored from the file would abort it,
-   * although the lost one may have committed it.
+   * Returns the entries to store, which exclude moves (slot migrations) that are neither committed
+   * nor aborted. If the metadata group were lost and restored from the file, it would abort such a
+   * move, which might have been committed in the meantime. The steps of a decided move are safe to
+   * repeat at any time.
    */
   static SortedMap<String, MetaCopy.Entry> entriesOf(ClusterState state) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.copy().entries());
@@ -71,7 +76,7 @@ public final class LayoutFile {
     return entries;
   }
 
-  /** Durable on return; a crash leaves the old file or the new one. */
+  /** Replaces the file atomically and durably. */
   static void write(Disk disk, ClusterState state) throws IOException {
     byte[] body = new MetaCopy(state.revision(), entriesOf(state)).toProto().toByteArray();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.length);

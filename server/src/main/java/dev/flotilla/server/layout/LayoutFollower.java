@@ -21,13 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's newest state of the cluster. It takes copies of {@code meta}, never goes back, keeps the
- * {@link LayoutFile}, and passes each state on. Thread-safe; the disk is written by a thread of its
- * own.
+ * Tracks a node's latest view of the cluster state (groups, nodes and slots). This class receives
+ * copies of the metadata group's keys, ignores stale ones, persists the state in the {@link
+ * LayoutFile}, and notifies a listener. It is thread-safe, and writes to disk on a dedicated
+ * thread.
  *
- * <p>A state is on the disk before the node acts on it, so that a restart finds every group that
- * the node has opened. Only a change of the slot table or of a move is written later, because slots
- * are paused while it spreads, and the groups themselves know which slots they own.
+ * <p>A state is persisted before the node acts on it, so that a restart finds every group that the
+ * node has opened. Only changes to the slot table or to a move (slot migration) are persisted
+ * lazily, because the slots are unavailable while such a change propagates, and each group stores
+ * which slots it owns anyway.
  */
 public final class LayoutFollower implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutFollower.class);
@@ -43,13 +45,15 @@ public final class LayoutFollower implements AutoCloseable {
   private final PeriodicTask telling = Tasks.PROCESS.named("layout");
   private volatile Known known;
 
-  // Used by the thread only.
+  // Confined to the executor's thread.
   private SortedMap<String, MetaCopy.Entry> written;
   private boolean writeIsDue;
   private boolean hasHeard;
 
   /**
-   * @param stored what {@link LayoutFile#read} has found
+   * Creates a tracker that starts from the state cached on disk.
+   *
+   * @param stored the result of {@link LayoutFile#read}
    */
   public LayoutFollower(ClusterConfig file, String node, Disk disk, Optional<ClusterState> stored) {
     this.file = file;
@@ -69,7 +73,7 @@ public final class LayoutFollower implements AutoCloseable {
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  /** Empty until the node has seen {@code meta} for the first time. */
+  /** Returns the latest state, or empty if the node has never read the metadata group. */
   public Optional<ClusterState> state() {
     return known.state();
   }
@@ -79,10 +83,10 @@ public final class LayoutFollower implements AutoCloseable {
   }
 
   /**
-   * Returns the receiver of the copies of {@code meta}, which does not block.
+   * Returns a non-blocking consumer for copies of the metadata group's keys.
    *
-   * @param listener gets the states in order, on the follower's thread. If it throws, it gets the
-   *     newest state again later
+   * @param listener receives the states in order, on this object's thread. If the listener throws,
+   *     it is called again later with the newest state
    */
   public Consumer<MetaCopy> follow(StateStore store, Consumer<ClusterState> listener) {
     return copy -> {
@@ -110,8 +114,9 @@ public final class LayoutFollower implements AutoCloseable {
   }
 
   /**
-   * A copy that is older than the file comes from a replica that lags, or from a {@code meta} that
-   * was founded again. A linearizable read is right in both cases.
+   * Fetches the state with a linearizable read, after receiving a copy that is older than the state
+   * on disk. Such a copy comes from a lagging replica or from a metadata group that was
+   * bootstrapped again, and the read gives the right state in both cases.
    */
   private void confirm(StateStore store, Consumer<ClusterState> listener) {
     var _ =
@@ -165,7 +170,10 @@ public final class LayoutFollower implements AutoCloseable {
     return rest;
   }
 
-  /** The node goes on without the file: deleting a group may be what makes room on its disk. */
+  /**
+   * Persists the state, or schedules a retry on failure. A failure does not block the node, because
+   * acting on the state may delete a group and thereby free disk space.
+   */
   private void write() {
     ClusterState state = state().orElseThrow();
     if (storing.run(() -> LayoutFile.write(disk, state))) {
@@ -189,7 +197,7 @@ public final class LayoutFollower implements AutoCloseable {
     var _ = thread.schedule(task, LATER_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Writes what is due, and waits for it: the folder's lock is released next. */
+  /** Flushes any pending write and waits for it, because the data directory is unlocked next. */
   @Override
   public void close() {
     thread.execute(() -> {

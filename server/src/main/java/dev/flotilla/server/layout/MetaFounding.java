@@ -14,30 +14,36 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Writes the first state to {@code meta}, unless it has one. Each future says whether it was
- * written.
+ * Writes the initial cluster state to the metadata group, unless the group already has a state. The
+ * returned futures complete with whether the state was written.
  */
 public final class MetaFounding {
-  /** More than the revisions by which a node's last state can be behind the lost {@code meta}. */
+  /**
+   * An upper bound on how many revisions a node's cached state can lag behind a metadata group
+   * whose data was lost.
+   */
   private static final long REVISION_MARGIN = 1_000_000_000;
 
   private final Function<byte[], CompletableFuture<byte[]>> meta;
 
   /**
-   * @param meta proposes a command to that group
+   * Creates an instance that writes through the given function.
+   *
+   * @param meta proposes a command to the metadata group and returns the result
    */
   public MetaFounding(Function<byte[], CompletableFuture<byte[]>> meta) {
     this.meta = meta;
   }
 
-  /** Founds a new cluster. */
+  /** Writes the initial state of a new cluster. */
   public CompletableFuture<Boolean> found(Genesis genesis) {
     return commit(genesis.found());
   }
 
   /**
-   * Founds a {@code meta} that has lost its data. The ids of moves are its revisions, and groups
-   * refuse an id below their last one, so the revisions continue above the lost ones.
+   * Restores a metadata group that has lost its data from a node's cached state. Revisions continue
+   * above the lost ones, because they serve as the ids of slot migrations, and a group rejects an
+   * id below the last that it has seen.
    */
   public CompletableFuture<Boolean> restore(ClusterState last) {
     MetaTransaction write = ifEmpty();
@@ -50,7 +56,8 @@ public final class MetaFounding {
             .setLevel(last.level())
             .setRaiseRevision(
                 RaiseRevision.newBuilder().setRevision(last.revision() + REVISION_MARGIN));
-    // A node that starts may lead meta before it has read it, and raising compacts the history.
+    // Check first that the group is empty: a starting node may lead the metadata group before it
+    // has read the state, and raising the revision compacts the history.
     return commit(ifEmpty())
         .thenCompose(isEmpty ->
             isEmpty

@@ -21,21 +21,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for calls to a node that follow from {@code meta}.
+ * Decides which calls a node accepts, based on the cluster state in the metadata group. The rules
+ * restrict access to that group, enforce the feature level (the cluster-wide version that enables
+ * new commands), and recognize membership changes that belong to a planned replica move.
  *
- * @param meta the id of that group
- * @param state the newest that the node knows
+ * @param meta the id of the metadata group
+ * @param state supplies the newest cluster state that the node knows
  */
 public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implements CallRules {
+  /** The keys that describe the groups, nodes and slots, which any client may read. */
   private static final KeyInterval LAYOUT_KEYS =
       KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
 
-  /** Clients read this absent key to wait for the next revision. */
+  /** A key that never exists, which clients read to wait for the next revision. */
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
   /**
-   * How the client of 0.1 looks for a leader. It drops refusals of this read, and would only report
-   * that there is no leader. Its real reads also name a size.
+   * The read with which a release 0.1 client probes for a leader. The probe is let through, because
+   * the client would discard the rejection message and report only that there is no leader. The
+   * client's real reads differ by including a size limit.
    */
   private static final ByteString OLD_LEADER_PROBE =
       dev.flotilla.proto.kv.v1.Query.newBuilder()
@@ -60,8 +64,10 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
   }
 
   /**
-   * A replica of an earlier release would execute a command of a later level differently, and
-   * diverge. A router may learn of a new level before this node does, so its retry can pass.
+   * Returns a retryable error message if the command needs a higher feature level than the cluster
+   * has, or null otherwise. A replica of an earlier release would execute such a command
+   * differently and diverge. A retry may succeed, because a router can learn of a new level before
+   * this node does.
    */
   @Override
   public @Nullable String postponement(Request request) {
@@ -80,7 +86,10 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
             .formatted(needed, known.level());
   }
 
-  /** The group meta also holds the hashes of passwords and tokens. */
+  /**
+   * Returns whether the query reads no data beyond {@link #LAYOUT_KEYS}. The metadata group's other
+   * keys include password and token hashes.
+   */
   private static boolean readsLayoutOnly(ByteString bytes) {
     Query query;
     try {
@@ -108,7 +117,10 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
         .anyMatch(GroupSpec::hasReplicaMove);
   }
 
-  /** A change that concerns only the two nodes of the group's replica move. */
+  /**
+   * Returns whether the membership change affects only the source and destination nodes of the
+   * group's planned replica move.
+   */
   @Override
   public boolean isOrdered(ChangeMembersRequest change) {
     GroupSpec spec = state.get().map(known -> known.specs().get(change.getGroup())).orElse(null);

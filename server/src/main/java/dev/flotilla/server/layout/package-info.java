@@ -1,7 +1,9 @@
 /**
- * What a server knows of its cluster's groups, nodes and slots. The cluster file founds the cluster
- * ({@link dev.flotilla.server.layout.FileLayout}). From then on {@code meta} is the truth, the file
- * gives only addresses and tuning, and each node keeps the last state on its disk.
+ * Cluster metadata bootstrap and caching: a server's view of the layout, which consists of the
+ * cluster's groups, nodes and slot assignments. The cluster file defines the initial layout ({@link
+ * dev.flotilla.server.layout.FileLayout}). After bootstrap the metadata group is the source of
+ * truth, the file supplies only addresses and tuning, and each node caches the last known state on
+ * its disk.
  */
 @NullMarked
 package dev.flotilla.server.layout;

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a node's events as one line of JSON each: elections, changes of leader and of members,
- * configurations, administrative commands with their caller and result. {@link LogFiles} provides
- * the file of the logger {@value #LOGGER}.
+ * Writes a node's audit events as one line of JSON each: elections, changes of leader, membership
+ * and configuration, and administrative commands with their caller and result. {@link LogFiles}
+ * directs the logger {@value #LOGGER} to a file.
  */
 final class AuditLog implements Consumer<NodeEvent> {
   static final String LOGGER = "flotilla.audit";
@@ -56,7 +56,7 @@ final class AuditLog implements Consumer<NodeEvent> {
     return document;
   }
 
-  /** As in {@code no-leader}. */
+  /** Returns the event's kind in kebab case, such as {@code no-leader}. */
   private static String kind(NodeEvent event) {
     String name = event.getKind().name().replace("EVENT_KIND_", "");
     return name.toLowerCase(Locale.ROOT).replace('_', '-');

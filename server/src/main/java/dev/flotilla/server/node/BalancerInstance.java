@@ -37,12 +37,16 @@ import org.slf4j.LoggerFactory;
 public final class BalancerInstance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BalancerInstance.class);
 
-  /** Shorter than the launcher's stop budget, because nodes need the larger part of it. */
+  /**
+   * The time that in-flight requests get at shutdown. Nodes need most of the launcher's shutdown
+   * timeout, so this is only a small part of it.
+   */
   private static final Duration DRAIN = Duration.ofSeconds(1);
 
-  /** The cache's part of the heap, and that where nodes share the process and have caches too. */
+  /** The heap size is divided by this number to give the size of the read cache. */
   private static final int CACHE_PART = 6;
 
+  /** The divisor if the process also runs nodes, which have their own caches. */
   private static final int SHARED_CACHE_PART = 12;
 
   private final BalancerServer server;
@@ -51,8 +55,9 @@ public final class BalancerInstance implements AutoCloseable {
   /**
    * Optional features of the dashboard.
    *
-   * @param localNodes nodes that it can inject faults into; null = none
-   * @param grafana URL of Grafana, for a link; null = none
+   * @param localNodes the nodes into which the dashboard can inject faults, or null if there are
+   *     none
+   * @param grafana the Grafana URL to link to, or null for no link
    */
   public record Operator(@Nullable LocalNodes localNodes, @Nullable String grafana) {
     public static final Operator PLAIN = new Operator(null, null);
@@ -64,10 +69,10 @@ public final class BalancerInstance implements AutoCloseable {
   }
 
   /**
-   * Binds the port and serves; does not wait for nodes.
+   * Binds the ports and starts serving, without waiting for nodes.
    *
-   * @param operator optional features of the dashboard
-   * @param network event loops to share, unless the balancer has several; null = the balancer's own
+   * @param network the event loops to share with nodes in this process, or null to create new ones.
+   *     A balancer with several event loops does not share them
    */
   public static BalancerInstance start(
       ClusterConfig config, Operator operator, @Nullable Network network) throws IOException {
@@ -126,8 +131,9 @@ public final class BalancerInstance implements AutoCloseable {
   }
 
   /**
-   * Several unnamed balancers may advertise one address, such as a Service's, so their names come
-   * from where they listen.
+   * Returns the record with which this balancer registers in the cluster. The default name comes
+   * from the listen address, because several balancers may advertise the same address, such as that
+   * of a Kubernetes Service.
    */
   private static BalancerRecord record(ClusterConfig.Balancer self) {
     HostPort listen = self.listen();

@@ -5,10 +5,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Divides heap among the replicas of a process, each of which takes its part once for its
- * write-back cache and once for its history of changes. A part cannot shrink while its replica is
- * open. So the replicas that are known at the start share the budget, and each later one gets at
- * most a quarter of what is left of one and a half times the budget. Thread-safe.
+ * Divides a heap budget among the replicas of a process. Each replica uses its allocation twice:
+ * for its write-back cache, and for its in-memory history of recent changes.
+ *
+ * <p>An allocation cannot shrink while its replica is open. The replicas that are known at startup
+ * therefore share the whole budget, and replicas added later may overcommit it to 150%, each taking
+ * at most a quarter of what remains. This class is thread-safe.
  */
 public final class CacheBudget {
   private static final int MIN_BYTES = 256 << 10;
@@ -25,13 +27,16 @@ public final class CacheBudget {
     this.budgetBytes = budgetBytes;
   }
 
-  /** Announces a replica, before the first one is opened. */
+  /** Registers a replica that is known at startup. Must be called before any replica is opened. */
   synchronized void plan(int node, ClusterConfig.Group group) {
     planned.put(new Replica(node, group.id()), shares(group));
     plannedShares += shares(group);
   }
 
-  /** The part of a replica that is being opened. Asking again gives the same part. */
+  /**
+   * Returns the allocation in bytes for a replica that is being opened. Repeated calls return the
+   * same value.
+   */
   synchronized int take(int node, ClusterConfig.Group group) {
     Replica replica = new Replica(node, group.id());
     if (planned.containsKey(replica)) {
@@ -48,7 +53,7 @@ public final class CacheBudget {
     return later.getOrDefault(replica, MIN_BYTES);
   }
 
-  /** The replica is deleted. */
+  /** Releases the allocation of a deleted replica. */
   synchronized void release(int node, int group) {
     planned.remove(new Replica(node, group));
     later.remove(new Replica(node, group));
@@ -59,8 +64,9 @@ public final class CacheBudget {
   }
 
   /**
-   * Sharded groups get most of the memory: they have the most keys, and every write reads the
-   * record that it replaces. The group {@code meta} is small and rarely written.
+   * Returns a group's weight. Sharded groups get most of the memory, because they have the most
+   * keys and every write reads the record that it replaces. The metadata group is small and rarely
+   * written.
    */
   private static int shares(ClusterConfig.Group group) {
     return switch (group.kind()) {

@@ -14,30 +14,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 
 /**
- * Keeps a node from being ready until its replicas have caught up, by the rule of {@code flotilla
- * restart}. Only the leaders know that, so they are asked. A replica that has caught up once is not
- * asked about again, so that a burst of writes makes no node unready. Thread-safe.
+ * The part of a node's readiness check that waits for its replicas to catch up, using the same
+ * criterion ({@link ReplicaLag}) as {@code flotilla restart}. The check queries the leaders,
+ * because only they know a follower's lag. A replica that has caught up is not checked again, so
+ * that a burst of writes does not make the node unready. This class is thread-safe.
  */
 final class CatchUpCheck {
   private final IntFunction<CompletableFuture<Optional<NodeStatus>>> statusOf;
   private final Set<Integer> caughtUp = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param statusOf asks a node, and completes in bounded time
+   * Creates a check.
+   *
+   * @param statusOf fetches the status of the node with the given id, and must complete in bounded
+   *     time
    */
   CatchUpCheck(IntFunction<CompletableFuture<Optional<NodeStatus>>> statusOf) {
     this.statusOf = statusOf;
   }
 
-  /** For a replica that has lost its leader or its vote, and may fall behind. */
+  /**
+   * Requires the group's replica to catch up again. Called when the replica has lost its leader or
+   * is no longer a voter, and so may fall behind.
+   */
   void forget(int group) {
     caughtUp.remove(group);
   }
 
   /**
-   * The name of a group in which the node has not caught up yet.
+   * Returns the name of a group in which this node has not caught up yet, if there is one.
    *
-   * @param own every replica in it knows a leader
+   * @param own this node's status, in which every replica must know its leader
    */
   Optional<String> groupBehind(NodeStatus own) {
     List<ReplicaStatus> open =

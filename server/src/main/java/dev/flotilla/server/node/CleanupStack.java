@@ -5,7 +5,9 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closes all added resources, last first, unless {@link #forget} was called. */
+/**
+ * A stack of resources that are closed in reverse order of addition. Failures to close are logged.
+ */
 final class CleanupStack implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CleanupStack.class);
 
@@ -16,6 +18,7 @@ final class CleanupStack implements AutoCloseable {
     return resource;
   }
 
+  /** Removes all resources without closing them. */
   void forget() {
     opened.clear();
   }

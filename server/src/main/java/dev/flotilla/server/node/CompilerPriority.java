@@ -21,12 +21,12 @@ public final class CompilerPriority {
 
   private static final int MAX_NICE = 19;
 
-  /** Linux truncates thread names to 15 characters. */
+  /** The name of a C2 compiler thread, as Linux truncates it to 15 characters. */
   private static final String THREAD = "C2 CompilerThre";
 
   private CompilerPriority() {}
 
-  /** Has an effect only on Linux. */
+  /** Renices the C2 threads of this process. Has an effect only on Linux. */
   public static void lower() {
     Path process = Path.of("/proc/self");
     if (!Files.isDirectory(process)) {
@@ -46,7 +46,7 @@ public final class CompilerPriority {
   }
 
   /**
-   * The {@code renice} command; empty if there are no C2 threads.
+   * Returns the {@code renice} command line, or an empty list if there are no C2 threads.
    *
    * @param process the process's directory in {@code /proc}
    */
@@ -68,7 +68,10 @@ public final class CompilerPriority {
     return command;
   }
 
-  /** Reads field 19 of {@code stat}. Field 2, the name in parentheses, may contain spaces. */
+  /**
+   * Reads the nice value, field 19 of {@code stat}. Field 2, the name in parentheses, may contain
+   * spaces.
+   */
   private static int nice(Path process) throws IOException {
     String stat = Files.readString(process.resolve("stat"));
     return Integer.parseInt(stat.substring(stat.lastIndexOf(')') + 2).split(" ")[16]);

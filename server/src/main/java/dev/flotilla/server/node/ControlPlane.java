@@ -62,8 +62,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a node to {@code meta}: it follows the cluster's state, and gives the {@link NodeAgent},
- * the {@link LockResolver} and the {@link ClusterDriver} their connections and their one thread.
+ * Connects a node to the metadata group, and watches the cluster state that the group stores. This
+ * class provides the connections and the single shared thread for the {@link NodeAgent} (which
+ * opens and deletes replicas to match that state), the {@link LockResolver} (which finishes
+ * abandoned transactions) and the {@link ClusterDriver} (the control loop that runs on the metadata
+ * group's leader).
  */
 final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
@@ -71,7 +74,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   private final ClusterConfig file;
 
-  /** Whether the folder came from format 1, which had data but no group {@code meta}. */
+  /** Whether the data directory was migrated from format 1, which had no metadata group. */
   private final boolean isMigrated;
 
   private final RaftNode node;
@@ -94,10 +97,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final AtomicBoolean wakeIsDue = new AtomicBoolean();
   private final CompletableFuture<Dismissal> dismissed = new CompletableFuture<>();
 
-  // Used by the serial thread only.
+  // Confined to the serial executor's thread.
   private Map<Integer, String> addresses = Map.of();
 
-  /** For the driver. Most nodes never lead {@code meta}, so it is made on demand. */
+  /** The driver's router. Created lazily, because most nodes never lead the metadata group. */
   private @Nullable Router ownRouter;
 
   private @Nullable GrpcConnections ownConnections;
@@ -170,7 +173,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
             }));
   }
 
-  /** Its queue is short: each task completes a call or a timer that the thread itself started. */
+  /**
+   * Creates the single-threaded executor. The unbounded queue stays short, because each task
+   * completes a call or a timer that the thread itself started.
+   */
   private Executor serialThread(String name) {
     ThreadPoolExecutor thread =
         new ThreadPoolExecutor(
@@ -219,7 +225,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private void update(ClusterState state) {
     for (Router each : ownRouter == null ? List.of(router) : List.of(router, ownRouter)) {
       if (!state.addresses().equals(addresses)) {
-        // Otherwise a router keeps the addresses with which it has started.
+        // Without this call, a router would keep its initial node addresses.
         each.rediscovered(known.current().layout());
       }
       teach(each);
@@ -238,12 +244,15 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     }
   }
 
-  /** Gives the node's backups their connection to {@code meta}. */
+  /** Connects the node's backup services to the metadata group. */
   void serve(NodeBackups backups) {
     resources.add(backups.connect(metaId(), meta, environment, network));
   }
 
-  /** Starts the node's resolver. Its steps are a client's commands, as a coordinator's are. */
+  /**
+   * Starts the node's lock resolver, which sends ordinary client commands, as a transaction
+   * coordinator does.
+   */
   void resolve(LockResolver.Node locks) {
     serial.execute(() -> {
       resolver =
@@ -253,7 +262,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     });
   }
 
-  /** Asks another node; empty when it is unknown or does not answer. */
+  /**
+   * Fetches another node's status. The result is empty if that node is unknown or does not respond.
+   */
   CompletableFuture<Optional<NodeStatus>> statusOf(int other) {
     return known
         .current()
@@ -265,7 +276,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
 
-  /** Completes when the node must stop. */
+  /**
+   * Returns a future that completes when the cluster has removed or rejected this node, which must
+   * then stop.
+   */
   CompletableFuture<Dismissal> dismissed() {
     return dismissed;
   }
@@ -310,7 +324,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     return AdminAudit.transfer(node.handler(), "planner", request);
   }
 
-  /** If {@code meta} has lost its data, the node's last state is nearer the truth than the file. */
+  /**
+   * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster file,
+   * because it is more recent if the group has lost its data.
+   */
   @Override
   public CompletableFuture<?> found() {
     MetaFounding founding = new MetaFounding(command -> node.propose(metaId(), command));

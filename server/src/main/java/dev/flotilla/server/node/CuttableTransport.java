@@ -8,13 +8,13 @@ import java.util.SortedMap;
 import java.util.function.IntPredicate;
 
 /**
- * A transport that can drop all messages to and from some or all peers, as a network partition
- * does. Clients still reach the node.
+ * A Raft transport for fault injection, which can simulate a network partition by dropping all
+ * messages to and from some or all peers. Clients can still reach the node.
  */
 public final class CuttableTransport implements Transport {
   private final Transport network;
 
-  /** Whether messages from and to a peer are dropped. */
+  /** Tests whether messages to and from a peer are dropped. */
   private volatile IntPredicate isCut = _ -> false;
 
   public CuttableTransport(Transport network) {
@@ -55,6 +55,10 @@ public final class CuttableTransport implements Transport {
     }
   }
 
+  /**
+   * Sends a pulse (heartbeats over a distant peer's separate connection), unless the peer is
+   * partitioned.
+   */
   @Override
   public void sendPulse(int toNode, MessageBatch batch) {
     if (!isCut.test(toNode)) {

@@ -8,10 +8,12 @@ import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * Lets a command without {@link LogFiles} print only warnings. Logback finds it as a service, so a
- * command that never logs does not pay for starting Logback.
+ * Sets the root log level to WARN for CLI commands that do not set up {@link LogFiles}. Logback
+ * discovers this class through {@code ServiceLoader}, so a command that never logs does not pay for
+ * starting Logback.
  */
-@ConfiguratorRank(ConfiguratorRank.NOMINAL) // after Spring Boot's service, which sets INFO
+// Runs after Spring Boot's configurator, which sets INFO.
+@ConfiguratorRank(ConfiguratorRank.NOMINAL)
 public final class DefaultLogLevel extends ContextAwareBase implements Configurator {
   @Override
   public ExecutionStatus configure(LoggerContext loggers) {

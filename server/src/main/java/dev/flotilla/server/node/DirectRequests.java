@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** Counts the requests of clients that pass no balancer. Thread-safe. */
+/**
+ * Counts the requests that clients send directly to a node, bypassing the balancers. This class is
+ * thread-safe.
+ */
 final class DirectRequests {
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -19,11 +22,17 @@ final class DirectRequests {
   private final LongSupplier nanoTime;
   private final LongAdder requests = new LongAdder();
 
-  /** Taken when the rate is asked for, so an idle node has no timer for them. Guarded by this. */
+  /**
+   * Samples of the counter. They are taken when the rate is queried, so that an idle node needs no
+   * timer. Guarded by {@code this}.
+   */
   private final Deque<Reading> readings = new ArrayDeque<>();
 
   /**
-   * @param meta the id of that group, from which clients only learn the layout
+   * Creates a counter.
+   *
+   * @param meta the id of the metadata group, whose requests are not counted because they only
+   *     fetch the topology
    */
   DirectRequests(int meta, LongSupplier nanoTime) {
     this.meta = meta;
@@ -43,7 +52,10 @@ final class DirectRequests {
     return requests.sum();
   }
 
-  /** Of about the last ten seconds, or since the last call if that was earlier. */
+  /**
+   * Returns the request rate over about the last ten seconds, or since the previous call if that
+   * was longer ago.
+   */
   synchronized double perSecond() {
     Reading now = new Reading(nanoTime.getAsLong(), total());
     while (readings.size() > 1 && now.atNanos - readings.getFirst().atNanos > WINDOW_NANOS) {

@@ -1,9 +1,10 @@
 package dev.flotilla.server.node;
 
 /**
- * Why a running node must stop.
+ * The reason why the cluster requires a running node to stop.
  *
- * @param removed true if an operator has removed it; false if the cluster refuses to register it
- * @param message whole sentences
+ * @param removed true if an operator has removed the node, or false if the cluster refuses to
+ *     register it
+ * @param message the explanation for the operator, in complete sentences
  */
 public record Dismissal(boolean removed, String message) {}

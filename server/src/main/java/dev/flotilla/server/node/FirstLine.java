@@ -23,7 +23,7 @@ final class FirstLine extends ByteToMessageDecoder {
    */
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 
-  /** A longer line is not treated as HTTP and needs a memory reservation. */
+  /** The longest line that may be HTTP and that needs no memory reservation. */
   private static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
 
   /** Receives the detected protocol. */
@@ -31,14 +31,15 @@ final class FirstLine extends ByteToMessageDecoder {
     /** Adds the HTTP handlers, which then receive the input from the first line on. */
     void http(Channel connection);
 
-    /**
-     * @param line the command, without the line terminator
-     */
+    /** Handles a line protocol command, which is passed without its line terminator. */
     void command(Channel connection, ByteString line);
 
     void refused(Channel connection, Map<String, ?> reason);
 
-    /** Whether the connection may hold a long line in memory until it closes. */
+    /**
+     * Tries to reserve memory for a long line until the connection closes, and returns whether that
+     * succeeded.
+     */
     boolean reserveLargeBuffer(Channel connection);
   }
 

@@ -9,10 +9,13 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps a node from acting on the {@code meta} of another generation. A node from before a restore
- * would register itself there, and delete replicas that may hold the last copy of lost writes.
+ * Filters the updates from the metadata group, so that a node never acts on those of another
+ * generation. A generation is one history of the cluster; restoring a backup starts a new one. A
+ * node with data from before the restore would otherwise register in the restored cluster, and
+ * delete replicas that may hold the last copy of lost writes.
  *
- * @param knownRevision of the last state that the node has taken
+ * @param identity the node's persistent identity, which records its generation
+ * @param knownRevision supplies the revision of the last cluster state that the node has accepted
  */
 record GenerationCheck(
     String node,

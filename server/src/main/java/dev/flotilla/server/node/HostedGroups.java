@@ -27,7 +27,10 @@ import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which replicas a node opens when it starts, and how it opens each. */
+/**
+ * Determines which replicas a node opens at startup, and builds the {@link ReplicaSpec} with which
+ * each replica is opened. A group's <em>founders</em> are its initial voters.
+ */
 public final class HostedGroups {
   private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
 
@@ -37,7 +40,10 @@ public final class HostedGroups {
   private final StateMachines machines;
 
   /**
-   * @param incarnation of the node's folder
+   * Creates an instance for the node {@code self}.
+   *
+   * @param incarnation the random id of the node's data directory, which changes if the disk is
+   *     replaced
    */
   HostedGroups(
       ClusterConfig file, ClusterConfig.Node self, long incarnation, StateMachines machines) {
@@ -48,8 +54,8 @@ public final class HostedGroups {
   }
 
   /**
-   * The groups that the layout assigns to the node, and those that it has data of. A member stays
-   * in its group even if {@code --join} is missing at a restart.
+   * Returns the groups that the configuration assigns to the node, and the groups for which it has
+   * data. A member thus stays in its group even if {@code --join} is omitted at a restart.
    */
   static List<ClusterConfig.Group> hostedBy(ClusterConfig config, ClusterConfig.Node self) {
     List<ClusterConfig.Group> named = config.groupsOf(self);
@@ -59,11 +65,11 @@ public final class HostedGroups {
   }
 
   /**
-   * The bootstrapped groups in which the node is a member but has no data. The node waits for the
-   * other members to send the data.
+   * Returns the bootstrapped groups in which the node is a member but has no data. The node waits
+   * for the other members to send the data.
    */
   public static List<ClusterConfig.Group> lostBy(ClusterConfig config, ClusterConfig.Node self) {
-    // The migration founds the groups that format 1 did not have.
+    // Data format 1 had only KV groups. The migration bootstraps the others, so they are not lost.
     boolean migrates = NodeFolder.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
     return (migrates ? config.groups(GroupKind.KV) : config.groups())
         .stream()
@@ -118,7 +124,11 @@ public final class HostedGroups {
         state.settings());
   }
 
-  /** The seed has the voters, and its state has the slots and settings. */
+  /**
+   * Returns the spec of a replica that starts from a seed (an initial snapshot provided by a
+   * restore or recovery). The seed names the voters, and its snapshot contains the slots and
+   * settings.
+   */
   ReplicaSpec of(Seed seed, CurrentLayout current) {
     GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(seed.getKind()).build()).kind();
     return spec(
@@ -129,7 +139,10 @@ public final class HostedGroups {
         FileLayout.settings(file.tuning()));
   }
 
-  /** Empty for a node that joins later: it learns the members from the group. */
+  /**
+   * Returns the group's initial voters from the cluster file, or an empty list if this node is not
+   * among them. A node that joins later learns the membership from the group.
+   */
   private List<Integer> foundersInFile(int id) {
     return file.groups().stream()
         .filter(group -> group.id() == id && group.nodes().contains(self.id()))

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Decides every few seconds which slots of a node's replicas are hot. */
+/**
+ * Periodically detects hot slots, which receive a disproportionate share of the requests to one of
+ * this node's replicas.
+ */
 final class HotSlotDetector {
   static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -21,7 +24,9 @@ final class HotSlotDetector {
   private volatile List<HotSlotReport> hot = List.of();
 
   /**
-   * @param samples by group, since the previous call
+   * Creates a detector.
+   *
+   * @param samples supplies each group's busiest slot since the previous call, by group id
    */
   HotSlotDetector(
       Supplier<Map<Integer, SlotSampler.Busiest>> samples, RouterEnvironment environment) {
@@ -30,7 +35,7 @@ final class HotSlotDetector {
     this.judging = environment.task("hot-slots");
   }
 
-  /** Runs until the timer is closed. */
+  /** Starts the periodic detection, which runs until the timer is closed. */
   void start() {
     long startNanos = environment.ticker().nanoTime();
     var _ =
@@ -63,14 +68,12 @@ final class HotSlotDetector {
     hot = List.copyOf(found);
   }
 
-  /** Those of the last window. May be called from any thread. */
+  /** Returns the hot slots of the last window. May be called from any thread. */
   List<HotSlotReport> hot() {
     return hot;
   }
 
-  /**
-   * @param page of one group with slots
-   */
+  /** Adds a sharded group's hot slot gauges to a page that carries the group's label. */
   void addTo(MetricsPage page, int group) {
     HotSlotReport slot = hot.stream().filter(it -> it.getGroup() == group).findFirst().orElse(null);
     page.gauge(

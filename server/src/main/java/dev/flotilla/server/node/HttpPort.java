@@ -47,8 +47,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * A small HTTP server that also serves the {@linkplain LineProtocol line protocol}. Each connection
- * carries one request.
+ * A node's small HTTP server, which also serves the {@linkplain LineProtocol line protocol}
+ * (one-line text commands). Each connection carries one request.
  *
  * <p>Other clients cannot starve health probes: incomplete requests time out, the oldest waiting
  * connection is closed at the connection limit, and running requests may use only half of the
@@ -57,20 +57,22 @@ import java.util.function.Function;
 final class HttpPort implements AutoCloseable {
   static final int MAX_CONNECTIONS = 64;
 
-  /** Limit for concurrent requests; {@link #isProbe probes} are exempt. */
+  /** The maximum number of concurrent requests; {@link #isProbe probes} are exempt. */
   static final int MAX_BUSY = 32;
 
   private static final int MAX_REQUEST_BYTES = 64 << 10;
 
-  /** Connections that may have a long line or a large value in memory. */
+  /** The maximum number of connections that hold a long line or a large value in memory. */
   static final int MAX_LARGE = 4;
 
-  /** Closes every connection eventually, even if the client never reads the response. */
+  /** The time after which any connection is closed, even if the client never reads the response. */
   private static final Duration MAX_CONNECTION_TIME = Duration.ofSeconds(60);
 
   /**
-   * @param path without the query
-   * @param query decoded; empty when there is none
+   * An HTTP request.
+   *
+   * @param path the path, without the query string
+   * @param query the query string with its commas decoded, or empty if there is none
    */
   record Request(
       String method,
@@ -80,7 +82,9 @@ final class HttpPort implements AutoCloseable {
       NodeHttpAccess.Caller caller) {}
 
   /**
-   * @param headers added to the standard headers
+   * An HTTP response.
+   *
+   * @param headers the headers to send in addition to the standard ones
    */
   record Response(int status, String contentType, String body, Map<String, String> headers) {
     static Response text(int status, String line) {
@@ -105,21 +109,21 @@ final class HttpPort implements AutoCloseable {
   private final ExecutorService workers;
   private final Channel server;
 
-  /** Connections without a complete request, oldest first. Event loop only. */
+  /** The connections without a complete request, oldest first. Confined to the event loop. */
   private final Set<Channel> waiting = new LinkedHashSet<>();
 
   private final Semaphore large = new Semaphore(MAX_LARGE);
 
-  /** Number of requests in progress. Event loop only. */
+  /** The number of requests in progress. Confined to the event loop. */
   private int busy;
 
   /**
-   * Binds the address and serves.
+   * Binds the address and starts serving.
    *
-   * @param name prefix of the thread names
-   * @param requestTimeout time limit for receiving an HTTP request; does not apply to line
+   * @param name the prefix of the thread names
+   * @param requestTimeout the time limit for receiving an HTTP request; does not apply to line
    *     commands, which may be typed by hand
-   * @param pages answers requests, each on a thread of its own
+   * @param pages handles HTTP requests, each on a separate thread
    * @param access provides TLS and identifies callers
    * @param site rejects cross-site requests
    */
@@ -148,7 +152,7 @@ final class HttpPort implements AutoCloseable {
             .group(loop)
             .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
-            // nc half-closes the connection after the command and still reads the response.
+            // Netcat half-closes the connection after the command and still reads the response.
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childHandler(
                 new ChannelInitializer<>() {
@@ -248,7 +252,7 @@ final class HttpPort implements AutoCloseable {
     connection.closeFuture().addListener(closed -> busy--);
   }
 
-  /** Whether the path is a health probe, which is answered even under overload. */
+  /** Returns whether the path is a health probe, which is served even under overload. */
   static boolean isProbe(String path) {
     return path.equals("/livez") || path.equals("/readyz");
   }
@@ -258,7 +262,7 @@ final class HttpPort implements AutoCloseable {
     server.close().awaitUninterruptibly();
     workers.shutdownNow();
     try {
-      // Interrupted requests are still answered, which needs the loop.
+      // Interrupted requests still send a response, so the event loop must outlive the workers.
       var _ = workers.awaitTermination(1, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -271,7 +275,7 @@ final class HttpPort implements AutoCloseable {
     protected void channelRead0(ChannelHandlerContext context, FullHttpRequest message) {
       Channel connection = context.channel();
       if (!waiting.remove(connection)) {
-        return; // a second request, or closed to make room
+        return; // This is a second request, or the connection was evicted at the connection limit.
       }
       if (message.decoderResult().isFailure()) {
         write(connection, Response.text(400, "this is not an HTTP request"));

@@ -39,14 +39,14 @@ import org.jspecify.annotations.Nullable;
  * key}. The response is one line of JSON.
  *
  * <p>The node serves the groups it leads. For other groups it returns the address of the leader or
- * of another member. A request waits while its slot moves. Otherwise commands are never retried, so
- * an outcome may be unknown.
+ * of another member. A request is retried while its slot is migrating. Otherwise commands are never
+ * retried, so the outcome of a failed write may be unknown.
  */
 final class LineProtocol {
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final Map<String, String> DONE = Map.of("status", "OK");
 
-  /** The pause before a request whose slot was moving is sent again. */
+  /** The delay before retrying a request whose slot is migrating. */
   private static final long PAUSE_MILLIS = 10;
 
   private static final int MAX_REFUSAL_BYTES = 1_024;
@@ -63,7 +63,7 @@ final class LineProtocol {
     this.limits = layout.get().config().tuning().limits();
   }
 
-  /** The longest line that may be a command. */
+  /** Returns the maximum length of a valid command line. */
   int maxLineBytes() {
     return Math.toIntExact("DELETE  \r\n".length() + limits.keyBytes() + limits.maxValueBytes());
   }
@@ -81,7 +81,8 @@ final class LineProtocol {
   }
 
   /**
-   * Completes by the timeout or shortly after, never exceptionally.
+   * Executes a command line. The returned future completes no later than shortly after the timeout,
+   * and never exceptionally.
    *
    * @param reserveMemory reserves memory for reading a large value; returns false if none is free
    */
@@ -123,7 +124,10 @@ final class LineProtocol {
             isApplied(reply) ? written(parse(CommandResult.parser(), reply)) : failed(reply));
   }
 
-  /** The first read omits a large value. A second read fetches it after reserving memory. */
+  /**
+   * Reads a key. If the value exceeds {@code maxValueBytes}, the result contains only its size, and
+   * a second read fetches the value after reserving memory.
+   */
   private CompletableFuture<Map<String, ?>> read(
       ByteString key, int maxValueBytes, BooleanSupplier reserveMemory, long deadlineNanos) {
     Get get = Get.newBuilder().setKey(key).setMaxValueBytes(maxValueBytes).build();
@@ -143,7 +147,9 @@ final class LineProtocol {
         });
   }
 
-  /** Sends a request to the group that owns the key, and again while the key's slot moves. */
+  /**
+   * Sends a request to the group that owns the key, and retries while the key's slot is migrating.
+   */
   private CompletableFuture<Reply> toOwner(
       ByteString key, Request.Builder request, long deadlineNanos) {
     CurrentLayout current = layout.get();
@@ -179,9 +185,12 @@ final class LineProtocol {
         });
   }
 
-  /** Neither answer has had an effect. The group may know of a move before this node does. */
+  /**
+   * Returns whether the request was rejected because its slot is migrating or has migrated, which
+   * the group may know before this node does. In both cases the request had no effect.
+   */
   private static boolean isMoving(Request.Builder request, Reply reply) {
-    // A refusal is short, so a large value is not parsed twice.
+    // A rejection is short, so checking the size avoids parsing a large value twice.
     if (!isApplied(reply) || reply.getResult().size() > MAX_REFUSAL_BYTES) {
       return false;
     }
@@ -257,9 +266,7 @@ final class LineProtocol {
     return error(code, message);
   }
 
-  /**
-   * @param leader null = unknown
-   */
+  /** Returns a {@code NOT_LEADER} response, without a hint if {@code leader} is null. */
   private static Map<String, ?> notLeader(ClusterConfig.@Nullable Node leader) {
     String hint = leader == null ? null : leader.http().advertise().toString();
     return Json.object("error", "NOT_LEADER", "leader_hint", hint);

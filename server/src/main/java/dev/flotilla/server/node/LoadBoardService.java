@@ -10,7 +10,11 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Supplier;
 
-/** Offers a node's {@link LoadBoard} to the balancers of its cluster. */
+/**
+ * The gRPC service for a node's {@link LoadBoard}, to which the cluster's balancers post their load
+ * statistics and from which the combined load is read. {@code LoadBoards} is the service's wire
+ * name.
+ */
 final class LoadBoardService extends LoadBoardsGrpc.LoadBoardsImplBase {
   private final String clusterId;
   private final LoadBoard board;

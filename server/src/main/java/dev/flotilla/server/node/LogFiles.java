@@ -31,13 +31,17 @@ public final class LogFiles {
   private static final int MEBIBYTES = 16;
 
   /**
-   * gRPC logs service failures here, and also malformed messages, as status exceptions. The field
-   * keeps the logger's filter alive: java.util.logging references loggers weakly.
+   * The logger on which gRPC reports service failures and, as status exceptions, malformed
+   * messages. This field keeps the logger's filter alive, because java.util.logging references
+   * loggers weakly.
    */
   private static final Logger GRPC_CALLS =
       Logger.getLogger("io.grpc.internal.SerializeReentrantCallsDirectExecutor");
 
-  /** Null until {@link #start}; audit lines then go to the default log. */
+  /**
+   * The audit log's appender, or null before {@link #start}, in which case audit lines go to the
+   * default log.
+   */
   private static volatile @Nullable RollingFileAppender<ILoggingEvent> auditFile;
 
   private LogFiles() {}
@@ -45,12 +49,12 @@ public final class LogFiles {
   /**
    * Writes a line to the audit log.
    *
-   * @throws IOException when it was not written
+   * @throws IOException if the line could not be written
    */
   static void writeAudit(String line) throws IOException {
     RollingFileAppender<ILoggingEvent> file = auditFile;
     if (file != null && !file.isStarted()) {
-      file.start(); // it stopped at the last error
+      file.start(); // Restart the appender after a write error.
     }
     LoggerFactory.getLogger(AuditLog.LOGGER).info(line);
     if (file != null && !file.isStarted()) {
@@ -58,7 +62,10 @@ public final class LogFiles {
     }
   }
 
-  /** Stops on a write error, so that the error can be detected. The default appender ignores it. */
+  /**
+   * An appender that stops on a write error, so that the error can be detected. The default
+   * appender ignores such errors.
+   */
   private static final class AuditFile extends RollingFileAppender<ILoggingEvent> {
     @Override
     public void openFile(String name) throws IOException {
@@ -71,7 +78,7 @@ public final class LogFiles {
    * Starts logging to {@code directory/name.log} and keeps Spring Boot from configuring logging
    * again.
    *
-   * @param level of Flotilla's packages; libraries log from INFO
+   * @param level the log level of Flotilla's packages; libraries log at INFO or above
    * @param toOutput whether to log to standard output too, as containers expect
    */
   public static Path start(Path directory, String name, String level, boolean toOutput)
@@ -119,7 +126,10 @@ public final class LogFiles {
     return file;
   }
 
-  /** An appender to {@code directory/name + ending}. Its old files are {@code name.1} and so on. */
+  /**
+   * Starts the appender on {@code directory/name + suffix}. Rotated files are named {@code name.1 +
+   * suffix} and so on.
+   */
   private static RollingFileAppender<ILoggingEvent> file(
       RollingFileAppender<ILoggingEvent> appender,
       LoggerContext context,

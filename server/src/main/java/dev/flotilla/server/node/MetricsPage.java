@@ -15,10 +15,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The metrics of one scrape of a node. Names get the prefix {@code flotilla_}.
+ * Collects the metrics for one Prometheus scrape of a node. Names get the prefix {@code flotilla_}.
  *
- * <p>Each scrape fills a new page. A former leader therefore exports no peers, and a node's start
- * registers nothing.
+ * <p>Each scrape fills a new registry. Stale series, such as a former leader's per-peer metrics,
+ * therefore disappear, and nothing needs to be registered at startup.
  *
  * @param tags the labels of the metrics added through this object, besides {@code node}
  */
@@ -31,7 +31,10 @@ record MetricsPage(
 
   private static final String PREFIX = "flotilla_";
 
-  /** The smallest bucket ends at 16 µs, the largest at 17 s. */
+  /**
+   * The exponent of the smallest histogram bound. Bounds are powers of two in nanoseconds, from 16
+   * µs to 17 s.
+   */
   private static final int FIRST_POWER = 14;
 
   private static final int LAST_POWER = 34;
@@ -43,7 +46,9 @@ record MetricsPage(
     return new MetricsPage(node, Tags.empty(), registry, new HashMap<>());
   }
 
-  /** The same page, with one more label on what is added through the result. */
+  /**
+   * Returns a view of this page that attaches an additional label to the metrics added through it.
+   */
   MetricsPage with(String label, String value) {
     return new MetricsPage(node, tags.and(label, value), registry, histograms);
   }
@@ -56,7 +61,7 @@ record MetricsPage(
     gauge(name, help, value ? 1 : 0);
   }
 
-  /** The registry appends {@code _total} to the name. */
+  /** Adds a counter. The registry appends {@code _total} to the name. */
   void counter(String name, String help, Number value) {
     Counter.builder(PREFIX + name)
         .description(help)
@@ -96,7 +101,7 @@ record MetricsPage(
                 .build());
   }
 
-  /** Ends the page and returns it in Prometheus' text format. */
+  /** Finishes the page and returns it in the Prometheus text format. */
   String text() {
     histograms.values().forEach(each -> registry.getPrometheusRegistry().register(each::build));
     return registry.scrape(CONTENT_TYPE);

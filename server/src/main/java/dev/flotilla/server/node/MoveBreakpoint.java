@@ -10,15 +10,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fault injection: holds the driver's moves at one step, so that a test can kill a process exactly
- * there. Only a node with chaos enabled has one.
+ * A fault injection hook that pauses moves (slot migrations) at a chosen protocol step, so that a
+ * test can kill a process exactly there. Only nodes that have chaos testing enabled install the
+ * hook.
  */
 final class MoveBreakpoint {
-  /** {@code decide} holds the answer to the seal; the others hold their command. */
+  /**
+   * The steps at which a move can be paused. A move imports the data at the destination, freezes
+   * the slots at the source, seals the import with a last page, decides to commit, activates the
+   * slots at the destination, and releases and trims them at the source. Pausing at {@code decide}
+   * delays the response to the seal; pausing at any other step delays that step's command.
+   */
   static final List<String> STEPS =
       List.of("import", "freeze", "seal", "decide", "activate", "release", "trim");
 
-  /** A test that fails must not leave slots frozen. */
+  /** The longest pause, which keeps a failed test from leaving slots frozen. */
   private static final long MAX_HOLD_SECONDS = 30;
 
   private String step = "";
@@ -26,9 +32,9 @@ final class MoveBreakpoint {
   private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
   /**
-   * Holds moves when they reach the step.
+   * Pauses moves when they reach the given step.
    *
-   * @return the group whose step is held; 0 = no move has reached it yet
+   * @return the id of the group whose step is paused, or 0 if no move has reached the step yet
    */
   synchronized int holdAt(String wanted) {
     if (!wanted.equals(step) || released.isDone()) {

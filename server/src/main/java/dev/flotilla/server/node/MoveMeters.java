@@ -5,7 +5,10 @@ import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.raft.DurationStat;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The moves that a node has driven, which it does while it leads {@code meta}. Thread-safe. */
+/**
+ * Metrics for the moves (slot migrations) that a node has coordinated as the leader of the metadata
+ * group. This class is thread-safe.
+ */
 final class MoveMeters implements MoveListener {
   private final LongAdder completed = new LongAdder();
   private final LongAdder failed = new LongAdder();

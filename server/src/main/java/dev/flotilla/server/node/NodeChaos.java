@@ -1,4 +1,9 @@
 package dev.flotilla.server.node;
 
-/** The faults that a node's HTTP port can inject, where chaos is enabled. */
+/**
+ * The fault injection hooks that a node's HTTP port controls when chaos testing is enabled.
+ *
+ * @param transport simulates network partitions
+ * @param moves pauses slot migrations
+ */
 record NodeChaos(CuttableTransport transport, MoveBreakpoint moves) {}

@@ -22,7 +22,11 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Gives a node's {@link HealthReporter} its thread, its connections and its counters. */
+/**
+ * Assembles a node's health report. This class provides the {@link HealthReporter} with its thread,
+ * connections and counters, and adds the hot slots and the rate of requests that bypass the
+ * balancers.
+ */
 final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final ThreadTimer timer;
   private final GrpcHeartbeats heartbeats;
@@ -102,7 +106,10 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private static final class Counters implements NodeCounters {
     private final NodeMetrics metrics;
 
-    /** Without those that count the concurrent work of a collector. */
+    /**
+     * The garbage collector beans that measure pauses. The "Cycles" beans are excluded, because
+     * they measure concurrent work.
+     */
     private final List<GarbageCollectorMXBean> collectors =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().endsWith("Cycles"))
@@ -128,6 +135,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
       return metrics.requestsReceived.get();
     }
 
+    /** Returns the number of fsyncs in the given power-of-two bucket of the latency histogram. */
     @Override
     public long fsyncs(int power) {
       return metrics.fsync.inBucket(power);

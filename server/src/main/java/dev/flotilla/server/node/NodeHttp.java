@@ -35,16 +35,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's HTTP server for operators, health probes and Prometheus: {@code /livez /readyz
- * /raft/status /status /cluster /metrics} and {@code POST /step-down}. Every response has a time
- * limit, so a node that hangs is reported. The same port takes the {@linkplain LineProtocol line
- * protocol}.
+ * A node's HTTP endpoints for operators, health probes and Prometheus: {@code /livez /readyz
+ * /raft/status /status /cluster /metrics} and {@code POST /step-down}. Every request has a timeout,
+ * so that a hung node produces an error response. The same port also serves the {@linkplain
+ * LineProtocol line protocol} (one-line text commands).
  */
 public final class NodeHttp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeHttp.class);
   private static final long STATUS_TIMEOUT_MILLIS = 2_000;
 
-  /** A state hash reads the whole state. */
+  /**
+   * The timeout for a status that includes the state hash, which requires reading the whole state.
+   */
   private static final long HASH_TIMEOUT_MILLIS = 30_000;
 
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
@@ -64,11 +66,12 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * Binds the node's HTTP address and serves.
+   * Binds the node's HTTP address and starts serving.
    *
-   * @param meters the node's counters and timers in Prometheus' text format
-   * @param chaos null = no fault injection
-   * @param credentials for TLS; null = plain text
+   * @param layout supplies the cluster's current groups and nodes
+   * @param meters supplies the node's counters and timers in the Prometheus text format
+   * @param chaos the fault injection hooks, or null to disable the {@code /chaos} endpoints
+   * @param credentials the TLS credentials, or null for plaintext
    */
   NodeHttp(
       Supplier<CurrentLayout> layout,
@@ -180,8 +183,8 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * Cuts the node off from the nodes in a query such as {@code from=n2,n3}; without a query, from
-   * all nodes.
+   * Partitions this node from the nodes named in a query such as {@code from=n2,n3}, or from all
+   * nodes if the query is empty.
    */
   private static Response cut(ClusterConfig config, CuttableTransport transport, String query) {
     if (query.isEmpty()) {
@@ -223,8 +226,9 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * Ready means that every replica runs, knows a leader, has a vote, serves keys and has caught up.
-   * Otherwise a rolling restart would stop the next node too early and lose the quorum.
+   * Handles the readiness probe. A node is ready if every replica is running, knows a leader, is a
+   * voter, serves keys and has caught up. With a weaker check, a rolling restart could stop the
+   * next node too early and lose the quorum.
    */
   private Response ready(NodeStatus all) {
     NodeStatus status =
@@ -249,8 +253,9 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * A node with {@code --join} keeps such a replica for good. The layout must agree, because a new
-   * member also takes itself as removed while it reads the log from before its time.
+   * Returns whether the replica was removed from its group. A node started with {@code --join}
+   * keeps such a replica indefinitely. The cluster metadata must confirm the removal, because a new
+   * member also considers itself removed while it replays log entries from before it joined.
    */
   private boolean hasLeft(ReplicaStatus replica) {
     return replica.getMembershipStatus() == MembershipStatus.MEMBERSHIP_STATUS_REMOVED

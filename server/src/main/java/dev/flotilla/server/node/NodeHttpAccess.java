@@ -14,9 +14,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Access control for a node's HTTP port. With TLS, the client certificate determines the rights;
- * only health probes need none. Without TLS, any caller may read the status and use the line
- * protocol, but administration needs a local caller or {@code admin: any}.
+ * Access control for a node's HTTP port. With TLS, the client certificate determines the caller's
+ * permissions, and only health probes need no certificate. Without TLS, any caller may read the
+ * status and use the line protocol (one-line GET, SET and DELETE commands), but administration
+ * requires a local caller or the setting {@code admin: any}.
  */
 final class NodeHttpAccess {
   private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
@@ -79,7 +80,7 @@ final class NodeHttpAccess {
     /** A plain-text caller on a TLS port. */
     PLAIN_TEXT;
 
-    /** The reason to deny a request; null if it is allowed. */
+    /** Returns the reason for denying this caller's request, or null if the request is allowed. */
     @Nullable String denial(boolean changes) {
       return switch (this) {
         case ADMIN -> null;
@@ -93,7 +94,7 @@ final class NodeHttpAccess {
       };
     }
 
-    /** Whether the caller may read and write keys through the line protocol. */
+    /** Returns whether the caller may read and write keys through the line protocol. */
     boolean mayCommand() {
       return this == ADMIN || this == REMOTE || this == CLIENT;
     }

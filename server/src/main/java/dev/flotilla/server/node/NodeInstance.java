@@ -48,8 +48,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node, running in this JVM: its locked folder, its replicas, its part of the control plane,
- * its gRPC server and its HTTP server.
+ * A node running in this JVM. This class locks the node's data directory, and starts and stops its
+ * replicas, control plane components, gRPC server and HTTP server. The node is identified by its id
+ * and its incarnation, a random number stored in the data directory.
  */
 public final class NodeInstance {
   private static final Logger LOG = LoggerFactory.getLogger(NodeInstance.class);
@@ -69,12 +70,12 @@ public final class NodeInstance {
   private final @Nullable Credentials credentials;
 
   /**
-   * Recovers the node and serves.
+   * Recovers the node from its data directory and starts serving.
    *
-   * @param config the cluster file, with this node in it
-   * @param chaos whether the node can be cut off from others through its HTTP port
-   * @throws ServerException when its disk is damaged or belongs to another node, or the cluster has
-   *     removed it
+   * @param config the cluster's configuration, which must include this node
+   * @param chaos whether faults such as partitions can be injected through the HTTP port
+   * @throws ServerException if the data directory is damaged or belongs to another node, or the
+   *     cluster has removed the node
    */
   public NodeInstance(
       ClusterConfig config,
@@ -168,7 +169,7 @@ public final class NodeInstance {
               moves,
               locks);
       ProcessMeters.begin();
-      // The probes answer before the control plane has started.
+      // The HTTP server starts first, so health probes may arrive before the control plane exists.
       CompletableFuture<ControlPlane> connected = new CompletableFuture<>();
       CatchUpCheck catchUp =
           new CatchUpCheck(id ->
@@ -215,7 +216,7 @@ public final class NodeInstance {
     }
   }
 
-  /** The settings in force, for the audit log. */
+  /** Describes the effective settings, for the audit log. */
   private static String configuration(
       ClusterConfig config, ClusterConfig.Node self, List<ReplicaSpec> replicas) {
     Tuning tuning = config.tuning();
@@ -262,7 +263,13 @@ public final class NodeInstance {
             .formatted(self.directory()));
   }
 
-  /** Before any replica runs: see {@link RemovalCheck}. Completes if a slow node says so later. */
+  /**
+   * Queries other nodes to check that the cluster has not removed this one. Must be called before
+   * any replica runs; see {@link RemovalCheck}.
+   *
+   * @return a future that completes if a late response reports the removal
+   * @throws ServerException if a timely response reports the removal
+   */
   private CompletableFuture<Boolean> askWhetherRemoved(NodeFolder folder, Network network) {
     ClusterConfig known = layout.current().config();
     Map<Integer, String> others = new TreeMap<>(known.grpcAddresses());
@@ -291,12 +298,15 @@ public final class NodeInstance {
         ProcessSize.current().applyThreads());
   }
 
-  /** Completes when the cluster has removed the node, or refuses it. The caller then stops it. */
+  /**
+   * Returns a future that completes when the cluster has removed or rejected the node. The caller
+   * must then stop the node.
+   */
   public CompletableFuture<Dismissal> dismissed() {
     return control.dismissed();
   }
 
-  /** Transfers leaderships, answers requests in flight, flushes and stops. */
+  /** Transfers leaderships, completes the requests in flight, flushes and stops. */
   public void shutdown(long timeoutMillis) throws IOException {
     LOG.info("event=node-stopping node={}", self.name());
     String text = self.name() + " transfers its leaderships, flushes and stops";

@@ -8,7 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A node as its {@link LockResolver} sees it, and that resolver's metrics. Thread-safe. */
+/**
+ * Adapts a node to the interface of its {@link LockResolver}, which finishes two-phase commits
+ * whose coordinator has died, and exports the resolver's metrics. This class is thread-safe.
+ */
 final class NodeLocks implements LockResolver.Node {
   private static final long ANSWER_SECONDS = 5;
 

@@ -18,7 +18,15 @@ import java.io.File;
 import java.util.Locale;
 import java.util.function.Supplier;
 
-/** The metrics of a node that are not in its status: counters and timers, read at each scrape. */
+/**
+ * Exports a node's counters, gauges and timers to Prometheus, reading them at each scrape. {@link
+ * StatusMeters} exports the metrics that come from the node's status message.
+ *
+ * @param layout supplies the cluster's current groups and nodes
+ * @param budget limits the share of time spent on background work
+ * @param steps the metrics of automatic replica placement
+ * @param moves the metrics of slot migrations
+ */
 record NodeMeters(
     Supplier<CurrentLayout> layout,
     ClusterConfig.Node self,

@@ -23,13 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resources that the nodes of one process share: event loops, and the state engines' memory and
- * threads. Close it after the last node.
+ * Resources that the nodes of one process share: event loops, and the storage engines' memory and
+ * threads. Must be closed after the last node has stopped.
  *
  * @param flushes runs the background flushes of the replicas' write-back caches
- * @param reclaims gives back the disk space of deleted records
- * @param caches the heap for the write-back caches
- * @param largeValues the heap for the large values that watchers have yet to read
+ * @param reclaims reclaims the disk space of deleted records
+ * @param caches the heap budget of the write-back caches
+ * @param largeValues the cache of large values that watchers have yet to read
  */
 public record NodeResources(
     Network network,
@@ -46,8 +46,10 @@ public record NodeResources(
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 
   /**
-   * @param nodes the nodes in this process. Native libraries go to the first node's directory if
-   *     the installation's cannot be used
+   * Creates the resources and loads the native libraries. The libraries are extracted into the
+   * first node's data directory if the installation's directory is unusable.
+   *
+   * @param nodes the nodes that run in this process
    */
   public static NodeResources create(ClusterConfig config, List<ClusterConfig.Node> nodes)
       throws IOException {
@@ -57,7 +59,8 @@ public record NodeResources(
       folders.add(Path.of(installed));
     }
     folders.add(nodes.getFirst().directory().resolve("native"));
-    // Netty unpacks its native transport there too, and falls back to NIO if that fails.
+    // Netty extracts its native transport into the same directory as RocksDB, and falls back to NIO
+    // if that fails.
     System.setProperty("io.netty.native.workdir", RocksDbLibrary.load(folders).toString());
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
@@ -82,14 +85,20 @@ public record NodeResources(
         largeValues(size));
   }
 
-  /** They give way when the heap runs out, because a watcher can recover from a gap. */
+  /**
+   * Creates the cache of large values. The values are softly referenced, because a watcher can
+   * recover if one is dropped under memory pressure.
+   */
   private static LargeValues largeValues(ProcessSize size) {
     return new LargeValues(
         Math.min(size.heapBytes() / LARGE_VALUES_PART, MAX_LARGE_VALUES_BYTES),
         value -> new SoftReference<>(value)::get);
   }
 
-  /** A replica has at most one flush pending, so the queue has room for all of them. */
+  /**
+   * Creates the flush executor. A replica has at most one flush pending, so the queue needs one
+   * place per replica.
+   */
   private static ExecutorService flushes(int threads, int replicas) {
     return new ThreadPoolExecutor(
         threads,
@@ -98,10 +107,14 @@ public record NodeResources(
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(replicas),
         Thread.ofPlatform().daemon().name("state-writer").factory(),
-        new ThreadPoolExecutor.DiscardPolicy()); // a replica that needs the flush runs it itself
+        // A replica that needs a discarded flush runs it on its own thread.
+        new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /** Nodes differ in their interval, so that a group's replicas rarely rewrite files at once. */
+  /**
+   * Starts the space reclamation thread. The interval depends on the node id, so that a group's
+   * replicas rarely rewrite their files at the same time.
+   */
   private static ExecutorService reclaims(RocksDbResources engines, int node) {
     ScheduledExecutorService thread =
         Executors.newSingleThreadScheduledExecutor(

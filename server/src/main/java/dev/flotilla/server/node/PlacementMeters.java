@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Audits, logs and counts the planner's steps. A node plans while it leads {@code meta}; its gauges
- * are 0 otherwise. Thread-safe.
+ * Audits, logs and counts the steps of the planner, which decides where replicas and leaders are
+ * placed. The planner runs on the leader of the metadata group, so the gauges are 0 on all other
+ * nodes. This class is thread-safe.
  */
 final class PlacementMeters implements PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementMeters.class);

@@ -9,8 +9,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * Owner-only directories for data, logs and dumps, which contain stored values. Files inside need
- * no further protection.
+ * Creates owner-only directories for data, logs and dumps, all of which may contain user data.
+ * Files inside need no further protection.
  */
 public final class PrivateDirectory {
   private static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
@@ -18,14 +18,14 @@ public final class PrivateDirectory {
 
   private PrivateDirectory() {}
 
-  /** Creates the missing folders of the path; existing ones stay as they are. */
+  /** Creates the directory and any missing parents. Existing directories keep their permissions. */
   public static Path create(Path directory) throws IOException {
     return isPosix(directory)
         ? Files.createDirectories(directory, OWNER_ONLY)
         : Files.createDirectories(directory);
   }
 
-  /** Whether every user of the machine can enter the directory. */
+  /** Returns whether every user of the machine can enter the directory. */
   public static boolean isOpenToAll(Path directory) throws IOException {
     if (!isPosix(directory)) {
       return false;

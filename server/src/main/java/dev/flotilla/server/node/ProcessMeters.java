@@ -11,8 +11,8 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
 /**
- * Meters of the process: memory, garbage collections, processor and open files. Nodes that share a
- * process share these meters, and each exports them.
+ * Process-wide metrics: memory, garbage collection, CPU and open files. Nodes that share a process
+ * share these metrics, and each node exports them.
  */
 final class ProcessMeters implements MeterBinder {
   private static final class Shared {
@@ -24,7 +24,7 @@ final class ProcessMeters implements MeterBinder {
     }
   }
 
-  /** Starts to count garbage collections. */
+  /** Forces initialization of the shared registry, which starts counting garbage collections. */
   static void begin() {
     Shared.REGISTRY.config();
   }
@@ -34,7 +34,7 @@ final class ProcessMeters implements MeterBinder {
   }
 
   @Override
-  @SuppressWarnings("resource") // listens to collections until the process ends
+  @SuppressWarnings("resource") // The GC listener lives until the process exits.
   public void bindTo(MeterRegistry registry) {
     new JvmMemoryMetrics().bindTo(registry);
     new JvmGcMetrics().bindTo(registry);

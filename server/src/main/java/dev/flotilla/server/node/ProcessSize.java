@@ -4,31 +4,38 @@ import dev.flotilla.kv.engine.RocksDbResources;
 import java.util.Properties;
 
 /**
- * What a process may use of its machine. The start script reads the setting {@code memory} and
- * sizes the JVM, which cannot size itself; everything else follows here from what is left.
+ * Derives cache sizes and thread counts from the memory and cores available to the process. The
+ * start script sizes the JVM from the {@code memory} setting, and this class divides what remains.
  *
- * @param memoryBytes the setting {@code memory}; 0 if the process has none, and stays small
- * @param source where that number comes from, in words
- * @param heapBytes the real limit, which {@code FLOTILLA_JAVA_OPTS} may have changed
- * @param directBytes the limit of the network's buffers
- * @param cacheBytes the heap for all write-back caches together, and again for all change histories
+ * @param memoryBytes the {@code memory} setting, or 0 if there is none, in which case small
+ *     defaults apply
+ * @param source a description of where that setting came from
+ * @param heapBytes the actual heap limit, which {@code FLOTILLA_JAVA_OPTS} may have changed
+ * @param directBytes the direct memory limit, for network buffers
+ * @param cacheBytes the total heap for the replicas' write-back caches. Their in-memory histories
+ *     of recent changes get the same amount
  */
 public record ProcessSize(
     long memoryBytes, String source, long heapBytes, long directBytes, long cacheBytes, int cores) {
   private static final long MIB = 1 << 20;
 
-  /** Classes, compiled code, stacks and native libraries. */
+  /** The JVM's fixed overhead: classes, compiled code, stacks and native libraries. */
   private static final long JVM_BYTES = 200 * MIB;
 
-  /** The collector's tables grow with the heap. */
+  /**
+   * The heap size is divided by this number to estimate the garbage collector's native overhead.
+   */
   private static final int HEAP_OVERHEAD_PART = 16;
 
-  /** The caches' part of the heap, unless the start script gives them less. */
+  /**
+   * The heap size is divided by this number to size the caches, unless the start script sets a
+   * lower limit.
+   */
   private static final int CACHE_PART = 4;
 
   /**
-   * The caches leave at least this much heap for the young generation, the log's entries and the
-   * process itself. Otherwise the old generation overflows, and every collection is a full one.
+   * The heap that the caches must leave for the young generation, Raft log entries and everything
+   * else. With less, the old generation overflows and every collection is a full GC.
    */
   private static final long UNCACHED_HEAP_BYTES = 96 * MIB;
 
@@ -37,7 +44,7 @@ public record ProcessSize(
   private static final long MIN_ENGINE_BYTES = 48 * MIB;
   private static final long MAX_MEMTABLE_BYTES = 2_048 * MIB;
 
-  /** Of this JVM. */
+  /** Returns the sizes of this JVM. */
   public static ProcessSize current() {
     Properties properties = System.getProperties();
     long heap = Runtime.getRuntime().maxMemory();
@@ -51,15 +58,16 @@ public record ProcessSize(
         Runtime.getRuntime().availableProcessors());
   }
 
-  /** Returns the heap of the write-back caches. The change histories take as much again. */
+  /** Returns the heap budget of the write-back caches. The change histories use the same amount. */
   static long cacheBytes(long heapBytes) {
     return Math.min(
         heapBytes / CACHE_PART, Math.max(MIN_CACHE_BYTES, (heapBytes - UNCACHED_HEAP_BYTES) / 2));
   }
 
   /**
-   * RocksDB gets three quarters of what the JVM leaves. The last quarter is for what its cache does
-   * not count: the allocator's waste, and the buffers of compactions.
+   * Returns the RocksDB options. RocksDB's cache gets three quarters of the memory that the JVM
+   * leaves. The remainder covers what the cache does not account for: allocator overhead and
+   * compaction buffers.
    */
   RocksDbResources.Options engines() {
     if (memoryBytes == 0) {
@@ -70,28 +78,38 @@ public record ProcessSize(
     return new RocksDbResources.Options(
         cache,
         Math.min(cache / 2, MAX_MEMTABLE_BYTES),
-        // Room for what arrives between two compactions of the log, so that it becomes one table.
+        // A memtable should hold all writes between two Raft log compactions, so that they become
+        // one SST file.
         Math.clamp(cache / 4, 8 * MIB, 64 * MIB),
         flushThreads(),
         Math.clamp(cores / 4, 1, 8));
   }
 
-  /** Threads that write the write-back caches into RocksDB, and as many that flush RocksDB. */
+  /**
+   * Returns the number of threads that flush the write-back caches, which is also the number of
+   * RocksDB flush threads.
+   */
   int flushThreads() {
     return memoryBytes == 0 ? 1 : Math.clamp(cores / 4, 1, 4);
   }
 
-  /** Threads for a node's state machines. Most start only while others wait for the disk. */
+  /**
+   * Returns the maximum number of threads that apply entries to a node's state machines. Most of
+   * the threads start only when others are blocked on the disk.
+   */
   int applyThreads() {
     return memoryBytes == 0 ? 2 : Math.clamp(cores, 4, 32);
   }
 
-  /** Nodes that share a process get an event loop each; a node on its own may get several. */
+  /**
+   * Returns the number of event loops: one per node if nodes share the process, and possibly
+   * several for a single node.
+   */
   int eventLoops(int nodes) {
     return Math.clamp(Math.max(nodes, memoryBytes == 0 ? 1 : Math.min(cores / 4, 4)), 1, cores);
   }
 
-  /** The JVM's part, for the log. */
+  /** Describes the JVM's sizing, for logging. */
   public String describe() {
     return "memory=%s source=\"%s\" cores=%d heap=%s collector=%s direct=%s"
         .formatted(
@@ -103,7 +121,7 @@ public record ProcessSize(
             mebibytes(directBytes));
   }
 
-  /** A node's part, for the log. */
+  /** Describes a node's RocksDB memory and thread counts, for logging. */
   String describeNode() {
     RocksDbResources.Options engines = engines();
     return "rocksdb=%s memtables=%s event-loops=%d apply-threads=%d flush-threads=%d compaction-threads=%d"

@@ -5,10 +5,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends a process whose node cannot continue, immediately and without cleaning up. After a failed
- * fsync, the process no longer knows what is on its disk and must not write anything (H32).
+ * Halts the process immediately, without cleanup, when a node hits a fatal error. After a failed
+ * fsync, for example, the process no longer knows what is on its disk and must not write anything
+ * (hazard H32 in {@code docs/internals/hazards.md}).
  *
- * <p>Several nodes in one JVM all end together: continuing with fewer nodes would hide the failure.
+ * <p>All nodes in the JVM stop together, because continuing with fewer nodes would hide the
+ * failure.
  */
 public final class ProcessTerminator implements FatalHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTerminator.class);
@@ -16,6 +18,8 @@ public final class ProcessTerminator implements FatalHandler {
   private final String what;
 
   /**
+   * Creates a handler.
+   *
    * @param what the name of the node or cluster, for the error message
    */
   public ProcessTerminator(String what) {

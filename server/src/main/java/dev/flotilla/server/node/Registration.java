@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records a node in {@code meta} once per start, and finds out when the cluster does not want it.
- * Used by one thread.
+ * Registers a node in the metadata group once per start, and detects when the cluster has removed
+ * or rejects the node. A registration includes the node's incarnation, the random id of its data
+ * directory. Instances are confined to one thread.
  */
 final class Registration {
   private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
@@ -54,7 +55,10 @@ final class Registration {
     this.dismissed = dismissed;
   }
 
-  /** Whether the cluster has removed the node with this folder. With an empty one it may return. */
+  /**
+   * Returns whether the cluster has removed this incarnation of the node. The node may rejoin with
+   * an empty data directory.
+   */
   static boolean isRemoved(ClusterState state, NodeSpec self) {
     NodeSpec known = state.nodes().get(self.getId());
     return known != null
@@ -103,7 +107,8 @@ final class Registration {
   }
 
   /**
-   * A node may return with another address and an empty disk, but only once the old one is gone.
+   * Fails if another incarnation with this node's id still runs at the registered address. A node
+   * may rejoin with a new address and an empty disk only after the old process is gone.
    */
   private CompletableFuture<Void> refuseTwin() {
     NodeSpec known = stored;

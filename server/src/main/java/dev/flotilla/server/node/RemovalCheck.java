@@ -16,20 +16,20 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Finds out from other nodes whether the cluster has removed this one. Following {@code meta} is
- * not enough: nodes that were given up as lost may be a majority of its old members, and of other
- * groups, and would serve the old data.
+ * Queries other nodes to find out whether the cluster has removed this node. Watching the metadata
+ * group is not enough: nodes that were removed as permanently lost may come back, form a majority
+ * of the old membership of that group and of others, and serve stale data.
  *
- * @param incarnation of the node's folder
+ * @param incarnation the random id of the node's data directory
  */
 record RemovalCheck(String cluster, int node, long incarnation) {
-  /** A node that is down or hangs delays the start by this much at most. */
+  /** The longest time by which an unresponsive node can delay this node's startup. */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_ASKED = 16;
 
-  /** The incarnations of the removed nodes' folders, by node. */
+  /** Returns the incarnations of the removed nodes, by node id. */
   static Map<Integer, Long> removedIn(ClusterState state) {
     return state.nodes().values().stream()
         .filter(node -> node.getState() == NodeState.NODE_STATE_REMOVED)
@@ -46,9 +46,10 @@ record RemovalCheck(String cluster, int node, long incarnation) {
   }
 
   /**
-   * Asks other nodes, and waits a moment for them.
+   * Queries other nodes, and blocks for at most {@link #PATIENCE} while they respond.
    *
-   * @return completes, now or later, if one says that this node is removed
+   * @return a future that completes, possibly after this method returns, only if a node reports the
+   *     removal
    */
   CompletableFuture<Boolean> ask(Collection<String> addresses, Network network) {
     List<String> all = List.copyOf(addresses);
@@ -56,7 +57,8 @@ record RemovalCheck(String cluster, int node, long incarnation) {
     CompletableFuture<Boolean> removed = new CompletableFuture<>();
     CompletableFuture<?>[] answers =
         IntStream.range(0, count)
-            // Spread over the list, because nodes that were lost together are neighbours in it.
+            // Sample the list evenly, because nodes that were lost together tend to be adjacent in
+            // it.
             .mapToObj(i -> CompletableFuture.completedFuture(all.get(i * all.size() / count)))
             .map(next -> next.thenCompose(at -> LayoutRefresh.layoutOf(at, network, TIMEOUT)))
             .map(

@@ -26,7 +26,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Receives {@link Seeds} and founds groups on them, one call at a time on a thread of its own. */
+/**
+ * The gRPC service through which a restore uploads seeds (initial snapshots of groups; see {@link
+ * Seeds}) and bootstraps replicas from them. A seed is begun, written in chunks, and sealed when it
+ * is complete; {@code Found} is the wire name of the bootstrap call. A node with data accepts only
+ * seeds of its own generation, the id of the cluster's history that changes with each restore.
+ * Calls run one at a time on a dedicated thread.
+ */
 final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCloseable {
   private static final int MAX_WAITING_CALLS = 16;
   private static final long FOUND_SECONDS = 60;
@@ -147,7 +153,10 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
         .asRuntimeException();
   }
 
-  /** Waits for the call that runs: the folder's lock is released next. Never interrupts (H38). */
+  /**
+   * Waits for the running call, because the data directory is unlocked next. The thread is never
+   * interrupted, because that would close its file channels.
+   */
   @Override
   public void close() {
     thread.shutdown();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gauges for insecure mode and certificate expiry.
  *
- * @param credentials null = no TLS
+ * @param credentials the process's TLS credentials, or null if TLS is disabled
  */
 record SecurityMeters(ClusterConfig config, @Nullable Credentials credentials)
     implements MeterBinder {

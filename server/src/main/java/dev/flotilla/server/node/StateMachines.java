@@ -27,11 +27,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the state machines of a node's groups, on RocksDB, in the node's folder. */
+/**
+ * Opens and tracks the RocksDB-backed state machines of a node's groups. A {@code KV} group stores
+ * a share of the slots, and an {@code MVCC} group stores an etcd-style keyspace or the cluster's
+ * metadata.
+ */
 final class StateMachines {
   /**
-   * {@code meta} compacts its history automatically, because its readers need only recent
-   * revisions. The operation limit is high, because one transaction writes all groups.
+   * The settings of the metadata group. The history is compacted automatically, because readers
+   * need only recent revisions. The operation limit is high, because one transaction writes the
+   * records of all groups.
    */
   private static final MvccSettings META =
       MvccSettings.of(
@@ -41,9 +46,11 @@ final class StateMachines {
   private final MvccSettings namespaces;
   private final NodeResources shared;
   private final NioDisk disk;
+
+  /** Supplies the feature level, the cluster-wide version that enables new formats. */
   private final IntSupplier level;
 
-  /** The current state machine of each group. Opening one again replaces it. */
+  /** The current state machine of each group. Reopening a group replaces its entry. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
   StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk, IntSupplier level) {
@@ -59,8 +66,9 @@ final class StateMachines {
   }
 
   /**
-   * @param slots with the settings, what a group of the kind {@code kv} starts with if it has no
-   *     history yet. A group that is added later has no slots in it
+   * Returns the factory for a group's state machine. The slots and settings initialize a {@code KV}
+   * group that has no state yet. A group that is added to a running cluster owns no slots in the
+   * table.
    */
   ReplicaSpec.StateMachineFactory of(
       ClusterConfig.Group group, SlotTable slots, KvSettings settings) {
@@ -98,18 +106,22 @@ final class StateMachines {
     return group.kind() == GroupKind.KV ? 2 * share - Integer.highestOneBit(share) : share;
   }
 
-  /** The first voters have a turn each. A later member takes one that three voters leave free. */
+  /**
+   * Returns an index from 0 to 4 that staggers RocksDB compactions across a group's replicas. An
+   * initial voter uses its position in the group, and a later member uses an index that three
+   * voters leave free.
+   */
   private int compactionTurn(ClusterConfig.Group group) {
     int place = group.nodes().indexOf(node);
     return place >= 0 ? place : 3 + node % 2;
   }
 
-  /** A group's state machine, for its statistics; null before it is opened. */
+  /** Returns a group's state machine for reading statistics, or null if it is not open. */
   @Nullable StateMachine current(int group) {
     return open.get(group);
   }
 
-  /** The busiest slot of each group with slots since the previous call, by the group's id. */
+  /** Returns each {@code KV} group's busiest slot since the previous call, by group id. */
   SortedMap<Integer, SlotSampler.Busiest> takeBusiestSlots() {
     SortedMap<Integer, SlotSampler.Busiest> busiest = new TreeMap<>();
     open.forEach((group, machine) -> {
@@ -120,7 +132,9 @@ final class StateMachines {
     return busiest;
   }
 
-  /** The groups whose replicas have locks or decisions of transactions. */
+  /**
+   * Returns the groups whose replicas hold locks or commit decisions of unfinished transactions.
+   */
   Set<Integer> unfinishedGroups() {
     Set<Integer> groups = new TreeSet<>();
     open.forEach((group, machine) -> {
@@ -131,7 +145,7 @@ final class StateMachines {
     return groups;
   }
 
-  /** The group's replica is deleted. */
+  /** Releases the resources of a group whose replica was deleted. */
   void forget(int group) {
     open.remove(group);
     shared.caches().release(node, group);

@@ -14,13 +14,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows a node's status messages as the JSON of its HTTP port. Groups and nodes appear by name. An
- * unknown leader and an unknown time of contact are null.
+ * Converts a node's status messages to the JSON documents of its HTTP endpoints. Groups and nodes
+ * appear by name. An unknown leader or time of last contact is null.
  */
 public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
   /**
-   * {@code GET /raft/status}: the fields of the first group at the top level, and all groups under
-   * {@code groups}.
+   * Returns the body of {@code GET /raft/status}, which has the fields of the first group at the
+   * top level, and all groups under {@code groups}.
    */
   Map<String, @Nullable Object> raftStatus(NodeStatus status, boolean withHash) {
     List<Map<String, @Nullable Object>> replicas =
@@ -41,7 +41,8 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "state", name(replica.getRole(), "ROLE_"),
             "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "standing",
-                name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"), // its earlier name
+                // "standing" is a legacy alias of "membership".
+                name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),
             "timeSinceLastHeartbeat",
@@ -77,7 +78,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
         "timeSinceContact", peer.getSinceContactMillis());
   }
 
-  /** {@code GET /status}. */
+  /** Returns the body of {@code GET /status}. */
   Map<String, @Nullable Object> status(NodeStatus status) {
     ReplicaStatus first = status.getReplicasCount() > 0 ? status.getReplicas(0) : null;
     return Json.object(
@@ -99,7 +100,10 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
         "fsyncs", status.getFsyncs());
   }
 
-  /** {@code GET /cluster}: members, leader and term as this node knows them. */
+  /**
+   * Returns the body of {@code GET /cluster}: each group's members, leader and term as this node
+   * knows them.
+   */
   Map<String, @Nullable Object> cluster(NodeStatus status) {
     List<Map<String, @Nullable Object>> groups =
         status.getReplicasList().stream()
@@ -139,7 +143,9 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
     return document;
   }
 
-  /** {@code POST /step-down}: the result for each group. */
+  /**
+   * Returns the body of {@code POST /step-down}: the result of each group's leadership transfer.
+   */
   public Map<String, @Nullable Object> transfers(TransferLeadershipReply reply) {
     List<?> transfers =
         reply.getTransfersList().stream()
@@ -157,7 +163,9 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
     return id == 0 ? null : config.nodeName(id);
   }
 
-  /** The constant without its prefix, as in {@code LEADER} for {@code ROLE_LEADER}. */
+  /**
+   * Returns the constant's name without its prefix, such as {@code LEADER} for {@code ROLE_LEADER}.
+   */
   private static String name(Enum<?> value, String prefix) {
     String name = value.name();
     return !name.startsWith(prefix) || name.endsWith("UNSPECIFIED")

@@ -8,7 +8,11 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
 import io.prometheus.metrics.core.metrics.Info;
 
-/** The metrics that come from a node's status, and are therefore all of one moment. */
+/**
+ * Exports the Prometheus metrics that are derived from a single status snapshot of a node, and are
+ * therefore consistent with each other. In the backup metrics, a target is a backup storage
+ * location, and an agent is the process that writes to it.
+ */
 final class StatusMeters {
   private StatusMeters() {}
 

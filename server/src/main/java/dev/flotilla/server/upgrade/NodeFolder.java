@@ -23,20 +23,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's folder in a format that this version serves.
+ * A node's opened data directory, in a format that this release supports.
  *
- * @param incarnation drawn when the folder was created
+ * @param incarnation the random id that was generated when the directory was created
+ * @param level the feature level (the cluster-wide version that enables new formats) recorded in
+ *     the directory
  */
 public record NodeFolder(long incarnation, NodeLevel level) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFolder.class);
 
   /**
-   * Opens, migrates or creates the folder, whose lock the caller holds.
+   * Opens, migrates or creates the data directory. The caller must hold the directory's lock.
    *
-   * <p>The folder of a new cluster has the newest format. Any other new folder may belong to a
-   * cluster that is being upgraded, so it keeps the way back open until it learns the level.
+   * <p>A new cluster's directory gets the newest format. Any other new directory may belong to a
+   * cluster that is being upgraded, so it uses the format of release 0.1, which allows a downgrade,
+   * until the node learns the feature level.
    *
-   * @throws ServerException when the folder cannot be used
+   * @throws ServerException if the directory cannot be used
    */
   public static NodeFolder open(
       ClusterConfig config,
@@ -66,7 +69,10 @@ public record NodeFolder(long incarnation, NodeLevel level) {
     }
   }
 
-  /** The format of a node's folder; 0 = it has none, or one that the node's start will refuse. */
+  /**
+   * Returns the format of a node's data directory, or 0 if the directory is missing, uninitialized,
+   * or would be rejected at startup.
+   */
   public static int formatOf(ClusterConfig config, ClusterConfig.Node node) {
     try {
       return Files.isDirectory(node.directory())
@@ -79,7 +85,9 @@ public record NodeFolder(long incarnation, NodeLevel level) {
     }
   }
 
-  /** Records the level that {@code meta} has. Call it before acting on what that level allows. */
+  /**
+   * Persists the cluster's feature level. Must be called before using any feature of that level.
+   */
   public void follow(int clusterLevel) {
     try {
       level.raiseLevel(clusterLevel);
@@ -88,7 +96,10 @@ public record NodeFolder(long incarnation, NodeLevel level) {
     }
   }
 
-  /** The error for a folder that cannot be used, with advice that is safe on all nodes at once. */
+  /**
+   * Logs and returns the error for an unusable data directory. The error's advice is safe to follow
+   * even on all nodes at the same time.
+   */
   public static ServerException refused(ClusterConfig.Node self, Exception cause) {
     LOG.error("event=node-refused node={}", self.name(), cause);
     return new ServerException(

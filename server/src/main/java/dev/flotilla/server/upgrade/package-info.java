@@ -1,10 +1,11 @@
 /**
- * Opens a node's folder, whichever release wrote it, and keeps its format in step with the cluster.
+ * On-disk format upgrades: opens a node's data directory, whichever release wrote it, and keeps its
+ * format in step with the feature level (the cluster-wide version that enables new formats).
  *
- * <p>The migration from format 1 founds the group {@code meta}, and any other group of the kind
- * {@code mvcc} in the cluster file, on the nodes that the file names. If those are the first
- * group's nodes, as by default, they are that group's present voters. All founders must start once.
- * The cluster then has the newest level.
+ * <p>The migration from format 1 bootstraps the metadata group, and any other {@code mvcc}
+ * (etcd-style) group in the cluster file, on the nodes that the file names. If those are the first
+ * group's nodes, as by default, that group's current voters are used instead. All of these initial
+ * voters must start once. The cluster then has the newest feature level.
  */
 @NullMarked
 package dev.flotilla.server.upgrade;

@@ -15,12 +15,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups in a log of format 1, rebuilt from its records. Entries stay on the disk until they
- * are read.
+ * Rebuilds each group's Raft log from the records of a WAL in the legacy on-disk format 1. Entry
+ * payloads stay on disk until they are read. A record has these fields, by byte offset:
  *
  * <pre>
  * record   0 crc32c u32 | 4 length u32 | 8 type u8 | 9 kind u8 | 12 group u32 | 16 term u64
- *          24 index u64 | 32 stamp u64 | 40 payload
+ *          24 index u64 | 32 timestamp u64 | 40 payload
  * </pre>
  */
 final class Format1Log {
@@ -36,7 +36,9 @@ final class Format1Log {
   private static final int CHECKPOINT_GROUP = 8;
 
   /**
-   * @param file null for an entry whose segment was deleted
+   * A log entry and the location of its payload.
+   *
+   * @param file the segment with the payload, or null if that segment was deleted
    */
   record StoredEntry(
       long index,
@@ -47,7 +49,7 @@ final class Format1Log {
       long position,
       int length) {
 
-    /** The entry in today's encoding. */
+    /** Reads the entry and converts it to the current encoding. */
     Entry read() throws IOException {
       if (file == null) {
         throw new IOException("the log lacks entry " + index + ": a segment is missing");
@@ -66,9 +68,12 @@ final class Format1Log {
     }
   }
 
-  /** One group's log. */
+  /**
+   * The Raft log of one group. The {@code base} is the position up to which the log has been
+   * compacted.
+   */
   static final class Group {
-    /** Those after the base, without a gap. */
+    /** The consecutive entries that follow the base. */
     final Deque<StoredEntry> entries = new ArrayDeque<>();
 
     SnapshotMeta base;
@@ -82,7 +87,7 @@ final class Format1Log {
       return base.index() + entries.size();
     }
 
-    /** Whether the log continues from this position. */
+    /** Returns whether the base or an entry has the given index and term. */
     boolean holds(long index, long term) {
       return (index == base.index() && term == base.term())
           || entries.stream().anyMatch(entry -> entry.index() == index && entry.term() == term);
@@ -117,9 +122,9 @@ final class Format1Log {
   }
 
   /**
-   * Takes the records of a batch whose checksum is right.
+   * Applies the records of a batch whose checksum has been verified.
    *
-   * @param position of the first record in the file
+   * @param position the file offset of the first record
    */
   void add(ByteBuffer records, DiskFile file, long position) throws IOException {
     int at = 0;
@@ -131,9 +136,7 @@ final class Format1Log {
     }
   }
 
-  /**
-   * @param record positioned at its payload
-   */
+  /** Applies one record, whose buffer must be positioned at the payload. */
   private void apply(ByteBuffer record, DiskFile file, long payloadPosition) throws IOException {
     int id = record.getInt(12);
     long term = record.getLong(16);
@@ -164,7 +167,10 @@ final class Format1Log {
     }
   }
 
-  /** The first checkpoint is where the log begins. Each later one must agree with the records. */
+  /**
+   * Applies a group's checkpoint record. The WAL's first checkpoint initializes the group, and each
+   * later one must agree with the records replayed before it.
+   */
   private void checkpoint(int id, ByteBuffer record) throws IOException {
     long lastIndex = record.getLong();
     HardState hardState = new HardState(record.getLong(), record.getInt());

@@ -33,7 +33,11 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The steps of the migration; see the package's description. */
+/**
+ * Migrates a node's data directory from the legacy on-disk format 1. The converted WAL and state
+ * machines are written to a staging directory, committed by raising the format in the node's
+ * identity file, and then moved into place. The package documentation explains crash safety.
+ */
 public final class Format1Migration {
   private static final Logger LOG = LoggerFactory.getLogger(Format1Migration.class);
 
@@ -50,9 +54,11 @@ public final class Format1Migration {
   private final RandomGenerator random;
 
   /**
-   * @param disk the node's folder, whose lock the caller holds
-   * @param engines opens the engine in a folder of the disk
-   * @param random draws the incarnations of new replicas
+   * Creates a migration.
+   *
+   * @param disk the node's data directory, whose lock the caller must hold
+   * @param engines opens the storage engine in a given subdirectory
+   * @param random generates the incarnations (random ids) of new replicas
    */
   public Format1Migration(
       ClusterConfig config,
@@ -68,9 +74,9 @@ public final class Format1Migration {
   }
 
   /**
-   * Migrates the folder if it has format 1, or finishes a migration that was interrupted.
+   * Migrates the directory if it has format 1, or finishes an interrupted migration.
    *
-   * @throws ServerException when the old data cannot be copied; it is then as it was
+   * @throws ServerException if the old data cannot be copied, in which case it is unchanged
    */
   public void run() throws IOException {
     Optional<NodeIdentityFile> identity =
@@ -97,7 +103,7 @@ public final class Format1Migration {
     LogIdentity owner = new LogIdentity(identity.node(), identity.incarnation(), Levels.V0_2);
     try (Format1Segments segments = new Format1Segments()) {
       Format1Log old = segments.read(disk, WAL, identity);
-      // Of an earlier attempt only the copies of states are kept.
+      // Discard everything from an earlier attempt except the state copies, which can be resumed.
       disk.deleteRecursively(staged(WAL));
       for (String name : disk.list(staged(GROUPS))) {
         if (!disk.exists(GROUPS + "/" + name)) {
@@ -135,7 +141,8 @@ public final class Format1Migration {
       if (log.isPresent() && log.get().base.index() > Format1State.appliedIndex(old)) {
         snapshotFor(log.get(), folder + "/snapshots").ifPresent(old::install);
       }
-      // The earlier release may have run again since the last attempt.
+      // Restart the copy if the source has changed, as it does if the old release ran again after
+      // the last attempt.
       String source = staged(name + ".source");
       ByteBuffer header = ByteBuffer.wrap(Format1State.header(old));
       if (!disk.exists(source) || !DiskFiles.read(disk, source, 256).equals(header)) {
@@ -151,7 +158,10 @@ public final class Format1Migration {
     LOG.info("event=state-migrated node={} folder={}", self.name(), folder);
   }
 
-  /** A snapshot that the log continues from. The node had stopped before installing it. */
+  /**
+   * Finds a snapshot from which the log continues. Such a snapshot exists if the node stopped after
+   * receiving it but before installing it.
+   */
   private Optional<String> snapshotFor(Format1Log.Group log, String snapshots) throws IOException {
     for (String name : disk.list(snapshots)) {
       Matcher at = SNAPSHOT.matcher(name);
@@ -177,7 +187,10 @@ public final class Format1Migration {
     wal.sync();
   }
 
-  /** Creates this node's replica of a group that format 1 did not have, if it is a founder. */
+  /**
+   * Creates this node's replica of a group that format 1 did not have, if the node is one of the
+   * group's initial voters.
+   */
   private void found(ClusterConfig.Group group, WriteAheadLog wal, LogIdentity owner)
       throws IOException {
     String folder = GROUPS + "/g" + group.id();
@@ -193,8 +206,9 @@ public final class Format1Migration {
   }
 
   /**
-   * By default a new group is on the first nodes of the first group. Those may have been replaced
-   * long ago, and a first election needs every voter. So it follows that group's present voters.
+   * Returns the initial voters of a new group. By default the cluster file places the group on the
+   * first group's original nodes. Those nodes may have been replaced long ago, and the first
+   * election needs every voter, so the first group's current voters are used in that case.
    */
   private Set<Integer> founders(ClusterConfig.Group group, WriteAheadLog wal) {
     Set<Integer> named = new TreeSet<>(group.nodes());
@@ -226,7 +240,8 @@ public final class Format1Migration {
     if (disk.exists(staged(path))) {
       disk.deleteRecursively(path);
       disk.rename(staged(path), path);
-      // The old name first: were it to come back after a crash, the new files would be deleted.
+      // Sync the source directory first. If the staged name reappeared after a crash, the retry
+      // would delete the new files.
       disk.syncDirectory(DiskFiles.parent(staged(path)));
       disk.syncDirectory(DiskFiles.parent(path));
     }

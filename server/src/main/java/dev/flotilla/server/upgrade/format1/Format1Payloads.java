@@ -15,18 +15,27 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Converts the payloads of log records. Equal entries stay equal on all replicas. */
+/**
+ * Converts the payloads of WAL records from the legacy on-disk format 1 to the current encoding.
+ * The conversion is deterministic, so the replicas' logs stay identical.
+ */
 final class Format1Payloads {
   private static final Parser<Command> COMMANDS = DiscardUnknownFieldsParser.wrap(Command.parser());
   private static final Command TICK =
       Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
 
-  /** The first byte of a membership that ends after the lists of nodes. */
+  /**
+   * The version byte of a membership encoding that has only the lists of node ids, without
+   * per-member details.
+   */
   private static final int WITHOUT_MEMBERS = 1;
 
   private static final int WITH_MEMBERS = 2;
 
-  /** Today's first byte, which means what {@link #WITH_MEMBERS} did. */
+  /**
+   * The current encoding's version byte. The layout is the same as format 1's {@link
+   * #WITH_MEMBERS}.
+   */
   private static final byte TODAY = 1;
 
   private Format1Payloads() {}
@@ -45,7 +54,10 @@ final class Format1Payloads {
     return CommandFrame.encodeOwn(commands.build().toByteArray());
   }
 
-  /** What format 1 did not know had no effect but that of its entry's stamp, like a tick. */
+  /**
+   * Parses a command. A command that format 1 did not recognize only advanced the state machine's
+   * clock to the entry's timestamp, so it becomes a tick, which does the same.
+   */
   private static Command command(byte[] bytes) {
     try {
       Command command = COMMANDS.parseFrom(bytes);
@@ -56,8 +68,9 @@ final class Format1Payloads {
   }
 
   /**
-   * Decodes the rest of a little-endian buffer: as in an entry, or four lists of 32-bit numbers.
-   * Only in the latter is the second byte 0.
+   * Decodes the membership at a log's base (its compaction point) from the rest of a little-endian
+   * buffer. The encoding is either that of a log entry, or four lists of 32-bit node ids. Only in
+   * the latter is the second byte 0.
    */
   static Membership membershipOfBase(ByteBuffer payload) {
     if (payload.remaining() > 1 && payload.get(payload.position() + 1) == 0) {
@@ -79,7 +92,8 @@ final class Format1Payloads {
   private static Membership membership(byte[] payload) {
     byte[] today =
         switch (payload[0]) {
-          case WITHOUT_MEMBERS -> Arrays.copyOf(payload, payload.length + 1); // a count of 0
+          // Append a member count of 0.
+          case WITHOUT_MEMBERS -> Arrays.copyOf(payload, payload.length + 1);
           case WITH_MEMBERS -> payload.clone();
           default -> throw new IllegalArgumentException("membership of an unknown version");
         };

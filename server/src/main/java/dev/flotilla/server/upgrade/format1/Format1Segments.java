@@ -12,15 +12,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the files of a log of format 1, and changes none. A torn tail is left out and damage is
- * refused, by the rules of {@link dev.flotilla.raft.log}.
+ * Reads the segment files of a WAL in the legacy on-disk format 1, without modifying them. A torn
+ * tail is ignored and any other corruption is an error, following the rules of {@link
+ * dev.flotilla.raft.log}. The fields, by byte offset, are:
  *
  * <pre>
  * header   0 magic u32 | 4 crc32c u32 of bytes 8..64 | 8 version u32 | 12 node u32
  *          16 incarnation u64 | 24 segment u64
  * batch    0 magic u32 | 4 crc32c u32 of bytes 8..40+length | 8 segment u64 | 16 batch u64
- *          24 syncedBelow u64 | 32 length u32 | 36 crc32c of the batch before u32 | 40 records
+ *          24 syncedBelow u64 | 32 length u32 | 36 crc32c of the previous batch u32 | 40 records
  * </pre>
+ *
+ * <p>The incarnation is the random id of the node's data directory. All batches numbered below
+ * {@code syncedBelow} were durable when the batch was written.
  */
 final class Format1Segments implements AutoCloseable {
   private static final int VERSION = 2;
@@ -39,7 +43,7 @@ final class Format1Segments implements AutoCloseable {
   private long nextBatch;
   private int previousCrc;
 
-  /** Replays the log. Its entries can be read until this is closed. */
+  /** Replays the WAL. The returned log's entries are readable until this reader is closed. */
   Format1Log read(Disk disk, String directory, NodeIdentity owner) throws IOException {
     if (disk.exists(directory + ".repaired")) {
       throw new IOException("a repair of the log was interrupted");
@@ -74,7 +78,7 @@ final class Format1Segments implements AutoCloseable {
 
   private void replay(Format1Log log) throws IOException {
     if (batchAt(segments.getFirst(), SECTOR_BYTES) == null) {
-      // Only the first write to a new log may be torn there.
+      // The first batch may be torn only if it was the very first write to a new WAL.
       if (segments.size() > 1 || segments.getFirst().sequence() != 1) {
         throw new IOException(segments.getFirst().path() + " does not begin with a batch");
       }
@@ -85,7 +89,8 @@ final class Format1Segments implements AutoCloseable {
     for (int at = 0; at < segments.size(); at++) {
       Segment segment = segments.get(at);
       Batch first = batchAt(segment, SECTOR_BYTES);
-      // A start writes the last batches again to a new segment, which then replaces the old copy.
+      // At startup a node rewrites the last batches to a new segment, and those copies supersede
+      // the originals.
       long limit = firstBatchAfter(at);
       if (first == null || first.number() >= limit) {
         continue;
@@ -102,7 +107,10 @@ final class Format1Segments implements AutoCloseable {
     }
   }
 
-  /** Returns the position after the last batch that follows in sequence. */
+  /**
+   * Replays a segment's consecutive batches numbered below {@code limit}, and returns the file
+   * offset after the last one.
+   */
   private long replay(Format1Log log, Segment segment, long limit) throws IOException {
     long position = SECTOR_BYTES;
     while (nextBatch < limit) {
@@ -132,7 +140,10 @@ final class Format1Segments implements AutoCloseable {
     return Long.MAX_VALUE;
   }
 
-  /** Throws if a later batch proves that the missing one had been synced. */
+  /**
+   * Throws if a later batch proves that the missing batch had been synced, which indicates
+   * corruption rather than a torn tail.
+   */
   private void refuseIfSynced(int at, long position) throws IOException {
     long from = position;
     for (Segment segment : segments.subList(at, segments.size())) {

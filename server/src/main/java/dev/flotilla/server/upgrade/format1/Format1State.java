@@ -14,17 +14,19 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * Copies a state of format 1 into another engine, as records of version 2. Keys stay as they are.
+ * Copies a state machine's records from the legacy on-disk format 1 into another storage engine,
+ * converting the values to record version 2. Keys are unchanged.
  *
  * <pre>
  * record       version 1                                 version 2
- * data         revision createRevision expiresAt value   has 0 changes before expiresAt, and a key in the index of order
+ * data         revision createRevision expiresAt value   adds a change count of 0 before expiresAt, and an entry in the ordered key index
  * session      … count { seqDelta status revision }      … count { seqDelta length fingerprint status revision }
  * header       index term clock digest keys keyBytes     has the digest of the new records
- * all others   differ in their first byte at most
+ * all others   differ at most in their version byte
  * </pre>
  *
- * Each step writes its records together with how far the copy has come.
+ * <p>A session record stores a client's recent results for deduplication. Each batch of records is
+ * written together with a progress marker, so that the copy can resume after a crash.
  */
 final class Format1State {
   private static final int STEP_BYTES = 4 << 20;
@@ -40,7 +42,10 @@ final class Format1State {
   private static final byte[] EMPTY = new byte[0];
   private static final byte[] HEADER = RecordKeys.group(0x00);
 
-  /** Exists only while the copy is incomplete: both digests so far, and the next key. */
+  /**
+   * The key of the progress marker, which holds the old and new digests so far and the next key to
+   * copy. The marker exists only while the copy is incomplete.
+   */
   private static final byte[] PROGRESS = RecordKeys.group(0xFF);
 
   private final KvEngine from;
@@ -63,7 +68,10 @@ final class Format1State {
     this.stepBytes = stepBytes;
   }
 
-  /** Identifies the content of an old state; empty when nothing was applied. */
+  /**
+   * Returns the header record, which identifies the content of an old state, or an empty array if
+   * no entry was ever applied.
+   */
   static byte[] header(KvEngine old) {
     byte[] header = old.get(HEADER);
     return header == null ? EMPTY : header;
@@ -75,9 +83,9 @@ final class Format1State {
   }
 
   /**
-   * Begins or resumes the copy; it is durable on return.
+   * Starts or resumes the copy, which is durable when this method returns.
    *
-   * @throws IOException when the old records do not give their digest
+   * @throws IOException if the old records do not match the digest in their header
    */
   void copy() throws IOException {
     byte[] header = header(from);
@@ -107,7 +115,7 @@ final class Format1State {
     to.flush();
   }
 
-  /** Returns whether more records may follow. */
+  /** Reads and converts the next batch, and returns whether more records may follow. */
   private boolean readStep() {
     from.scan(
         next,

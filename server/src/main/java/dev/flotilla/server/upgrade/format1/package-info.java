@@ -1,27 +1,29 @@
 /**
- * Migrates a node's folder from format 1, the data of commit {@code 1f050935}, when the node
- * starts. Only this package knows that format, and it reads it with code of its own.
+ * Offline data migration: converts a node's data directory from format 1 (the format written by
+ * commit {@code 1f050935}) when the node starts. Only this package knows that format, and it has
+ * separate readers for it.
  *
  * <table>
- *   <caption>What differs</caption>
- *   <tr><td>log<td>has three encodings of a membership, and does not tell a group's own commands from its clients'
- *   <tr><td>state<td>has no count of changes, no index of keys in order, no fingerprints in sessions
- *   <tr><td>snapshots<td>hold the old state. One that is not installed yet is used; all are then dropped, since a leader makes a new one on demand
- *   <tr><td>groups<td>there is none of the kind {@code mvcc}, so the migration founds those of the cluster file
+ * <caption>How format 1 differs</caption>
+ * <tr><td>WAL<td>has three encodings of a membership, and does not distinguish a state machine's internal commands from client commands
+ * <tr><td>state<td>has no per-key change count, no ordered key index, and no request fingerprints in client sessions
+ * <tr><td>snapshots<td>hold the old state. A snapshot that was received but not yet installed is used; all are then deleted, since a leader creates a new one on demand
+ * <tr><td>groups<td>include no {@code mvcc} (etcd-style) groups, so the migration bootstraps those that the cluster file lists
  * </table>
  *
- * <h2>Crashes</h2>
+ * <h2>Crash safety</h2>
  *
- * <p>The new log and states are built in the subfolder {@code migration}, while the old ones stay
- * valid. A state is copied in steps, and the copy resumes after a crash. Raising the format in
- * {@code IDENTITY} is the one step that decides. After it the new files replace the old ones, which
- * can be repeated.
+ * <p>The new WAL and states are staged in the subdirectory {@code migration}, while the old ones
+ * stay valid. A state is copied in batches, and the copy resumes after a crash. Raising the format
+ * in the {@code IDENTITY} file is the commit point. The staged files then replace the old ones,
+ * which is idempotent.
  *
- * <h2>Equal replicas</h2>
+ * <h2>Determinism</h2>
  *
- * <p>Replicas have stopped at different positions. A command that one has applied under format 1,
- * another applies after the migration, and both must end with the same records. So the commands of
- * old entries are wrapped in {@code Format1Commands}, which store no fingerprint either.
+ * <p>Replicas may have stopped at different log positions, so one replica may apply a command under
+ * format 1 and another after the migration. Both must end up with the same records. The commands of
+ * old entries are therefore wrapped in {@code Format1Commands}, which, like format 1, store no
+ * fingerprint.
  */
 @NullMarked
 package dev.flotilla.server.upgrade.format1;
