@@ -1,4 +1,7 @@
-/** Backups, the log archive, restore and recovery. Internal: may change at any time. */
+/**
+ * Backup and point-in-time recovery: full backups, continuous log archiving, restore, and recovery
+ * from the loss of a quorum. Internal: may change at any time.
+ */
 @NullMarked
 package dev.flotilla.backup;
 

@@ -38,9 +38,10 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * A Tink keyset in JSON. Each rotation adds a pair of keys: one encrypts, one makes the objects'
- * names. The last pair writes. New names mean that a backup shares no object of an earlier key, so
- * that key is no longer needed once its backups are pruned.
+ * Reads, creates and rotates the backup encryption key file, a Tink keyset in JSON. Each rotation
+ * adds a pair of keys: an AEAD key that encrypts objects, and a PRF key that derives object names.
+ * New objects use the newest pair. Because the names change, a backup shares no object written with
+ * an earlier key, so the earlier key is no longer needed once its backups are pruned.
  */
 final class KeyFile {
   private static final long MAX_BYTES = 1 << 20;
@@ -71,7 +72,7 @@ final class KeyFile {
         only(keys, PrfKey.class).getPrimitive(RegistryConfiguration.get(), PrfSet.class));
   }
 
-  /** The keys of one kind, newest first, because decryption tries them in order. */
+  /** Returns the keys of one type, newest first, because decryption tries them in order. */
   private static KeysetHandle only(KeysetHandle keys, Class<? extends Key> kind)
       throws GeneralSecurityException {
     KeysetHandle.Builder chosen = KeysetHandle.newBuilder();
@@ -112,7 +113,7 @@ final class KeyFile {
       throw notAKey(given);
     }
     Path file = given.toRealPath();
-    // Its name also keeps a second rotation out, which would lose the first one's key.
+    // The temporary file also acts as a lock: a concurrent rotation would lose this rotation's key.
     Path next = file.resolveSibling(file.getFileName() + ".next");
     try {
       write(next, keys);
@@ -122,7 +123,8 @@ final class KeyFile {
       throw new IOException("cannot make a key: " + e.getMessage(), e);
     }
     try {
-      // Root may rotate the key of a service's user.
+      // Preserve the ownership, because root may rotate a key file that belongs to a service
+      // account.
       PosixFileAttributes was = Files.readAttributes(file, PosixFileAttributes.class);
       PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
       view.setOwner(was.owner());
@@ -199,7 +201,10 @@ final class KeyFile {
     PrivateFiles.sync(file.toAbsolutePath().resolveSibling("."));
   }
 
-  /** Without the cause, whose message may quote the file. */
+  /**
+   * Returns the exception for an invalid key file. The cause is omitted because its message may
+   * quote key material.
+   */
   private static IOException notAKey(Path file) {
     return new IOException(file + " is not a key file of flotilla backup key create");
   }

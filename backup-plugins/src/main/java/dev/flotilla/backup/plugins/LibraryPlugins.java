@@ -7,7 +7,7 @@ import dev.flotilla.backup.storage.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The entry to this module, which the command finds as a service. */
+/** The {@code ServiceLoader} provider through which the backup commands use S3 and encryption. */
 public final class LibraryPlugins implements BackupPlugins {
   @Override
   public Target s3(S3Settings settings) throws IOException {

@@ -17,8 +17,9 @@ import java.util.regex.Pattern;
 import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 
 /**
- * Reads {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY} as curl and Go do. The SDK's
- * own reading picks the variable by the proxy's scheme, and knows no domains or networks.
+ * Interprets {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY} as curl and Go do. The
+ * AWS SDK's built-in support picks the variable by the proxy's scheme, and does not match domain
+ * suffixes or CIDR ranges.
  */
 final class Proxies {
   private static final Pattern PROXY =
@@ -35,7 +36,7 @@ final class Proxies {
             .useEnvironmentVariableValues(false)
             .useSystemPropertyValues(false);
     if (proxy.isEmpty()) {
-      // Java's own properties, such as https.proxyHost, may still name one.
+      // A system property such as https.proxyHost may still configure a proxy.
       Proxy known = ProxySelector.getDefault().select(server).getFirst();
       if (known.type() != Proxy.Type.HTTP || !(known.address() instanceof InetSocketAddress at)) {
         return configuration.build();
@@ -47,7 +48,7 @@ final class Proxies {
     }
     Matcher url = PROXY.matcher(proxy);
     if (!url.matches()) {
-      // Without the value, which may have a password.
+      // The message omits the value, which may contain a password.
       throw new IOException(
           (secure ? "HTTPS_PROXY" : "HTTP_PROXY")
               + " must look like http://USER:PASSWORD@HOST:PORT");
@@ -72,7 +73,10 @@ final class Proxies {
         text.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
-  /** An entry is {@code *}, a domain or address with or without a port, or a network. */
+  /**
+   * Returns whether the server matches an entry of {@code NO_PROXY}. An entry is {@code *}, a
+   * domain or address with an optional port, or a CIDR range.
+   */
   static boolean isExempt(URI server, String noProxy) {
     String host = server.getHost().toLowerCase(Locale.ROOT);
     int port = server.getPort() < 0 ? defaultPort(server.getScheme()) : server.getPort();
@@ -94,7 +98,7 @@ final class Proxies {
       return address.length == first.length
           && new BigInteger(1, address).xor(new BigInteger(1, first)).bitLength() <= free;
     } catch (IllegalArgumentException _) {
-      return false; // one of them is a name
+      return false; // the host or the entry is not an IP address
     }
   }
 }

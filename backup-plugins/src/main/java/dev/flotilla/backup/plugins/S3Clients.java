@@ -43,9 +43,10 @@ import software.amazon.awssdk.services.sts.model.AssumeRoleWithWebIdentityReques
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * The SDK's clients for one target. The region, the credentials and the defaults mode are always
- * set, and no profile is read. For each of them the SDK's own search may end at the cloud's
- * metadata address. The SDK repeats no call, because only the caller knows whether it still may.
+ * Builds and owns the AWS SDK clients for one S3 backup location. The region, the credentials and
+ * the defaults mode are always set explicitly, and no profile is read, because the SDK's default
+ * lookup of each may query the cloud's metadata service. The SDK's retries are disabled, because
+ * only the caller knows whether a retry is still allowed.
  */
 final class S3Clients implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -75,14 +76,17 @@ final class S3Clients implements AutoCloseable {
   }
 
   /**
-   * @param amazonsName how the host's name begins without an endpoint
+   * Applies the settings that the S3 and STS clients share.
+   *
+   * @param amazonsName the prefix of the AWS host name, used if {@code endpoint} is null
    */
   private <B extends AwsClientBuilder<B, ?> & SdkSyncClientBuilder<B, ?>> B configure(
       B builder, @Nullable URI endpoint, String amazonsName) throws IOException {
     Region region = Region.of(settings.region());
     URI server = endpoint;
     if (server == null) {
-      // Only compared with NO_PROXY. A bucket's name may have what a host's may not.
+      // This URI is only matched against NO_PROXY. Underscores may occur in a bucket name, but not
+      // in a host name.
       server =
           URI.create(
               "https://%s.%s.amazonaws.com".formatted(amazonsName, region).replace('_', '-'));
@@ -109,7 +113,7 @@ final class S3Clients implements AutoCloseable {
                 .apiCallAttemptTimeout(ATTEMPT_TIMEOUT));
   }
 
-  /** As in Amazon's own tools, they replace the authorities that Java knows. */
+  /** Loads a CA bundle. As in the AWS tools, its certificates replace the default trust store. */
   private static TrustManager[] authorities(Path file) throws IOException {
     try (InputStream in = TextEncoding.toUtf8(Files.newInputStream(file))) {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -159,7 +163,9 @@ final class S3Clients implements AutoCloseable {
         .build();
   }
 
-  /** Read for each renewal, because the platform replaces it. */
+  /**
+   * Reads the web identity token. Called for each renewal, because the platform rotates the token.
+   */
   private static String token(Path file) {
     try {
       return Files.readString(file, StandardCharsets.ISO_8859_1).strip();

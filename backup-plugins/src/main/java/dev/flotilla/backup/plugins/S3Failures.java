@@ -22,12 +22,16 @@ import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** What the errors of Amazon and of the services that imitate it mean. */
+/**
+ * Classifies the errors of Amazon S3 and of S3-compatible services, and translates them into
+ * exceptions with advice for operators.
+ */
 final class S3Failures {
   private static final int MAX_CAUSES = 16;
 
   /**
-   * These come with a status that otherwise blames the request. The SDK knows those of throttling.
+   * The error codes that are retryable even if their HTTP status indicates a client error.
+   * Throttling codes are omitted because the SDK recognizes them.
    */
   private static final Set<String> PASSING =
       Set.of(
@@ -44,7 +48,9 @@ final class S3Failures {
 
   private S3Failures() {}
 
-  /** Empty if the answer has none, like that of a proxy. */
+  /**
+   * Returns the error code, or an empty string if the response has none, as when a proxy sent it.
+   */
   static String code(AwsServiceException e) {
     return e.awsErrorDetails() == null
         ? ""
@@ -61,17 +67,19 @@ final class S3Failures {
     return (code(e) + " " + text(e)).toLowerCase(Locale.ROOT).matches("(?s).*(" + words + ").*");
   }
 
-  /** The credentials are good, but lack a right. */
+  /** Returns whether the credentials are valid but lack a permission. */
   static boolean isDenied(S3Exception e) {
     return e.statusCode() == 403 && code(e).matches("AccessDenied|Forbidden|") && !isFull(e);
   }
 
-  /** The denial is about the key with which the server encrypts. */
+  /** Returns whether access was denied to the KMS key for server-side encryption. */
   static boolean concernsKms(S3Exception e) {
     return mentions(e, "perform: kms:");
   }
 
-  /** A rule of the bucket keeps the object as it is. */
+  /**
+   * Returns whether a precondition, object lock or retention policy prevents changing the object.
+   */
   static boolean isLocked(S3Exception e) {
     return e.statusCode() == 412
         || (e.statusCode() < 500
@@ -92,7 +100,9 @@ final class S3Failures {
   }
 
   /**
-   * @param reached whether the server has ever answered, so that its address is right
+   * Translates an SDK exception.
+   *
+   * @param reached whether the server has ever responded, which shows that its address is correct
    */
   static IOException of(RuntimeException failure, boolean reached) {
     return causes(failure)
@@ -108,7 +118,7 @@ final class S3Failures {
     if (isFull(e)) {
       return new TargetException(Kind.FULL, message, e);
     }
-    // A proxy in front of a server that restarts may know no route to it.
+    // A proxy may return a 404 without an error code while the server behind it restarts.
     if ((status >= 500 && status != 501)
         || status == 408
         || e.isThrottlingException()
@@ -117,7 +127,7 @@ final class S3Failures {
       return new TargetException(Kind.PASSING, message, e);
     }
     if (e.isClockSkewException()) {
-      // The client signs the next attempt with the server's time.
+      // A retry may succeed, because the SDK signs the next attempt with the server's time.
       return new TargetException(Kind.UNREACHED, message + ". Check this machine's clock", e);
     }
     if (status == 407) {
@@ -128,7 +138,9 @@ final class S3Failures {
 
   private static Optional<String> advice(AwsServiceException e) {
     if (!(e instanceof S3Exception)) {
-      return Optional.empty(); // the token service uses some of these codes for its own token
+      // STS uses some of the codes below for the web identity token, where the advice would be
+      // wrong.
+      return Optional.empty();
     }
     if (mentions(e, "x-amz-server-side-encryption")) {
       return Optional.of("Set --s3-sse and --s3-sse-kms-key as the server demands");

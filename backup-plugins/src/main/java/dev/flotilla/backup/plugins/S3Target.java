@@ -32,12 +32,15 @@ import software.amazon.awssdk.services.s3.model.OptionalObjectAttributes;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/** A prefix of a bucket as a target. It uses only the calls that every S3 server has. */
+/**
+ * A {@link Target} (backup storage location) under a key prefix of an S3 bucket. Uses only the
+ * operations that every S3-compatible server supports.
+ */
 final class S3Target implements Target {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
   private static final int ATTEMPTS_AT_A_PAGE = 4;
 
-  /** The class Intelligent-Tiering archives no younger object. */
+  /** The minimum age at which Intelligent-Tiering moves an object to an archive tier. */
   private static final Duration TIERING_AGE = Duration.ofDays(90);
 
   private final S3Clients clients;
@@ -45,7 +48,10 @@ final class S3Target implements Target {
   private final S3Settings settings;
   private volatile boolean reached;
 
-  /** Whether the last put needed {@code If-None-Match}, by which a policy forbids overwriting. */
+  /**
+   * Whether the last put needed {@code If-None-Match}, which a bucket policy can require in order
+   * to forbid overwrites.
+   */
   private volatile boolean conditional;
 
   private S3Target(S3Clients clients, S3Settings settings) {
@@ -92,14 +98,20 @@ final class S3Target implements Target {
         });
   }
 
-  /** The server does not tell a missing right from a policy that demands a header. */
+  /**
+   * Returns a hint about server-side encryption for a denied put. The response does not distinguish
+   * a missing permission from a policy that requires an encryption header.
+   */
   private String sseAdvice() {
     return settings.sse() == null
         ? ". If a policy demands server-side encryption, ask for it with --s3-sse"
         : ". A policy may also demand another --s3-sse or --s3-sse-kms-key";
   }
 
-  /** Returns the answer if a right or a rule forbids the put. */
+  /**
+   * Uploads an object. Returns the error if a permission or a bucket rule forbids the put, or if
+   * the server does not implement conditional puts.
+   */
   private Optional<S3Exception> send(String name, byte[] content, boolean onlyIfAbsent) {
     S3Settings.ServerSideEncryption sse = settings.sse();
     try {
@@ -125,7 +137,10 @@ final class S3Target implements Target {
     }
   }
 
-  /** With it the server refuses an object that was damaged on the way. Object lock demands it. */
+  /**
+   * Returns the {@code Content-MD5} value, which lets the server reject an object corrupted in
+   * transit. Object Lock requires this header.
+   */
   private static String md5(byte[] content) {
     try {
       return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(content));
@@ -154,7 +169,8 @@ final class S3Target implements Target {
         if (S3Failures.code(e).equals("InvalidObjectState")) {
           throw archived(name, e);
         }
-        // Who may list only a prefix is denied an object that does not exist.
+        // If the list permission is limited to a prefix, S3 reports a missing object as access
+        // denied.
         if (isAbsence(name, e) || (S3Failures.isDenied(e) && listed(name).isEmpty())) {
           return Optional.empty();
         }
@@ -166,7 +182,10 @@ final class S3Target implements Target {
     });
   }
 
-  /** A 404 without a code may come from a proxy that has lost its server. */
+  /**
+   * Returns whether the error means that the object does not exist. A 404 without {@code NoSuchKey}
+   * is confirmed by a listing, because it may come from a proxy whose backend is down.
+   */
   private boolean isAbsence(String name, S3Exception e) throws IOException {
     String code = S3Failures.code(e);
     return e.statusCode() == 404
@@ -183,7 +202,10 @@ final class S3Target implements Target {
         e);
   }
 
-  /** An answer that ends early is a failure of the connection, not damage of the object. */
+  /**
+   * Reads a response body. A truncated body is reported as a connection failure, not as a damaged
+   * object.
+   */
   private static byte[] read(String name, @Nullable Long length, InputStream body)
       throws IOException {
     if (length == null || length > MAX_OBJECT_BYTES) {
@@ -197,7 +219,10 @@ final class S3Target implements Target {
     return content;
   }
 
-  /** A listing costs ten times as much as a HEAD, but only its errors have a code. */
+  /**
+   * Checks for the object with a HEAD request, and with a listing if that fails. A listing costs
+   * ten times as much, but HEAD errors carry no error code.
+   */
   @Override
   public boolean has(String name) throws IOException {
     return call(() -> {
@@ -235,7 +260,7 @@ final class S3Target implements Target {
       if (e instanceof TargetException) {
         throw e;
       }
-      return objects; // few services know that attribute
+      return objects; // few services support RESTORE_STATUS
     }
   }
 
@@ -275,7 +300,7 @@ final class S3Target implements Target {
       return head(key).archiveStatusAsString() != null;
     } catch (S3Exception e) {
       if (e.statusCode() == 403 || e.statusCode() == 404) {
-        return false; // it was deleted meanwhile
+        return false; // the object was deleted after the listing
       }
       throw e;
     }
@@ -306,7 +331,10 @@ final class S3Target implements Target {
     return pages;
   }
 
-  /** If each error began the listing again, a long one would never end. */
+  /**
+   * Fetches a continuation page, with retries. If every error restarted the listing, a long listing
+   * would never finish.
+   */
   private ListObjectsV2Response laterPage(Consumer<ListObjectsV2Request.Builder> query)
       throws IOException {
     for (int attempt = 1; ; attempt++) {

@@ -13,11 +13,11 @@ import java.io.OutputStream;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
 
-/** Tink's streaming AEAD with the object's name as associated data. */
+/** Encrypts backup objects with Tink's streaming AEAD, using the object name as associated data. */
 final class TinkEncryption implements Encryption {
   private static final int HASH_BYTES = 32;
 
-  // The layout of AES256_GCM_HKDF_4KB. The header is a part of the first segment.
+  // The ciphertext layout of AES256_GCM_HKDF_4KB. The header counts towards the first segment.
   private static final int HEADER_BYTES = 40;
   private static final int SEGMENT_BYTES = 4096;
   private static final int TAG_BYTES = 16;

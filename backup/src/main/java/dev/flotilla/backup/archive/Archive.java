@@ -25,11 +25,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the backups and the log in a target. It changes nothing there, and checks all that it hands
- * out. Trouble with the target is an {@link ArchiveException} that names the object.
+ * Reads and verifies the backups and archived Raft logs in a target (backup storage location),
+ * without modifying it. The target has one directory per generation (a timeline of the cluster;
+ * each restore starts a new one). A restore normally ends at a cut, which is one log position per
+ * group, all taken at the same instant. Storage failures are reported as an {@link
+ * ArchiveException} that names the object.
  */
 public final class Archive {
-  /** Takes a group's entries in order. The entries of different groups alternate. */
+  /**
+   * Receives each group's log entries in order. The entries of different groups are interleaved.
+   */
   public interface LogReceiver {
     void accept(ArchivedEntries entries) throws IOException;
   }
@@ -52,14 +57,20 @@ public final class Archive {
     return work;
   }
 
-  /** The names of the generations, which need no key. Other files in the target are ignored. */
+  /**
+   * Returns the names of the generations, ignoring other files. Listing them needs no encryption
+   * key.
+   */
   public SortedSet<String> generationNames() throws ArchiveException {
     SortedSet<String> names = new TreeSet<>(store.folders());
     names.removeIf(name -> !ObjectNames.GENERATION.matcher(name).matches());
     return names;
   }
 
-  /** Advice for a place without backups, if it has folders that may be the target that is meant. */
+  /**
+   * Returns a hint for a location without backups, if it has subdirectories that the operator may
+   * have meant.
+   */
   public Optional<String> otherFolders() throws ArchiveException {
     List<String> names =
         store.folders().stream()
@@ -75,13 +86,15 @@ public final class Archive {
             + (shown < names.size() ? " and " + (names.size() - shown) + " more." : "."));
   }
 
-  /** All generations; each comes after those that it has replaced. */
+  /** Returns all generations, each after the generations that it supersedes. */
   public List<Generation> generations() throws ArchiveException {
     return generations(null);
   }
 
   /**
-   * @param only the name of the one generation to read, which must exist; null for all
+   * Reads one generation or all of them.
+   *
+   * @param only the name of the generation to read, which must exist, or null for all
    */
   public List<Generation> generations(@Nullable String only) throws ArchiveException {
     SortedSet<String> names = generationNames();
@@ -101,8 +114,8 @@ public final class Archive {
   }
 
   /**
-   * A generation that the target does not have is empty. Its damage is that which the listing hints
-   * at.
+   * Reads a generation, which is empty if the target does not have it. Only the objects that look
+   * suspect in the listing are checked for damage.
    */
   public Generation generation(String name) throws ArchiveException {
     ReadBack readBack =
@@ -112,7 +125,10 @@ public final class Archive {
   }
 
   /**
-   * @param generation its name; null for whichever has the goal, provided that only one does
+   * Selects the restore point for a goal.
+   *
+   * @param generation the generation's name, or null to use the only generation that satisfies the
+   *     goal
    */
   public RestorePoint choose(RestoreGoal goal, @Nullable String generation)
       throws ArchiveException {
@@ -130,16 +146,16 @@ public final class Archive {
   }
 
   /**
-   * The point at the end of these segments.
+   * Returns the restore point at the end of the given segments.
    *
-   * @param log the first of {@link Generation#logAfter}
+   * @param log a prefix of {@link Generation#logAfter}
    */
   public RestorePoint endOf(Generation generation, BackupManifest backup, List<StoredSegment> log)
       throws ArchiveException {
     return new PointChoice(store).endOf(generation, backup, List.copyOf(log));
   }
 
-  /** Every cut that can be restored, oldest first. This reads the whole log. */
+  /** Returns every restorable cut, oldest first. Reads the whole log. */
   public List<ArchivedCut> cuts(Generation generation) throws ArchiveException {
     SortedMap<Long, ArchivedCut> cuts = new TreeMap<>();
     SortedSet<String> read = new TreeSet<>();
@@ -157,10 +173,11 @@ public final class Archive {
   }
 
   /**
-   * Writes a group's checkpoint into a folder, for {@code StateMachine.install}. What the folder
-   * held is deleted. The files are not synced: an interrupted reader fetches them again.
+   * Downloads a group's checkpoint into a directory, for {@code StateMachine.install}. The
+   * directory's previous content is deleted. The files are not synced, because an interrupted
+   * caller fetches them again.
    *
-   * @param progress is advanced by {@link RestorePoint#checkpointBytes(GroupBackup)}
+   * @param progress advanced by {@link RestorePoint#checkpointBytes(GroupBackup)}
    */
   public void fetchCheckpoint(
       RestorePoint point, GroupBackup group, Disk disk, String folder, ProgressMeter progress)
@@ -189,7 +206,7 @@ public final class Archive {
         });
   }
 
-  /** Reads and checks every object that a point needs, and keeps none. */
+  /** Reads and verifies every object that a restore point needs, discarding the content. */
   public RestorePoint readThrough(RestorePoint point) throws IOException {
     work.forEach(
         point.groups().stream()
@@ -203,11 +220,11 @@ public final class Archive {
   }
 
   /**
-   * Reads each group's entries from its checkpoint to its position in the point. A segment has the
-   * entries of all groups, so one call for all groups reads less than one call for each.
+   * Reads each group's entries from its checkpoint up to the restore point. A segment holds the
+   * entries of all groups, so one call for all groups reads less than one call per group.
    *
-   * @param groups some of {@link RestorePoint#groups}
-   * @param progress is advanced by at most {@link RestorePoint#logBytes}
+   * @param groups a subset of {@link RestorePoint#groups}
+   * @param progress advanced by at most {@link RestorePoint#logBytes}
    */
   public void readLog(
       RestorePoint point, List<GroupBackup> groups, ProgressMeter progress, LogReceiver receiver)

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The next entries of one group, ready for its state machine.
+ * Consecutive archived log entries of one group, decoded for its state machine.
  *
- * @param entries at least one
- * @param stateHash that a replica had after the last of them, if it was recorded
+ * @param entries the entries, never empty
+ * @param stateHash the hash of a replica's state after the last entry, if it was recorded
  */
 public record ArchivedEntries(int group, List<CommittedEntry> entries, OptionalLong stateHash) {}

@@ -15,15 +15,18 @@ import java.util.OptionalLong;
 import java.util.function.ToLongFunction;
 
 /**
- * Converts between the labels of a generation's cuts, which are in the objects' names, and their
- * {@linkplain CutTime times}, which are in the objects. It reads few segments.
+ * Converts between the labels and the {@linkplain CutTime wall-clock times} of the cuts in one
+ * generation (timeline of the cluster). A cut is a consistent set of log positions, one per group.
+ * Its label is its timestamp by the metadata group's clock, which can be ahead of real time. Labels
+ * appear in object names, whereas times are stored inside the log segments, of which this class
+ * reads as few as it can.
  */
 public final class CutTimes {
   private final ObjectStore store;
   private final Generation generation;
   private final ToLongFunction<ArchivedCut> time;
 
-  /** The segments that have cuts, in the order of their labels. */
+  /** The segments that contain cuts, sorted by label. */
   private final List<SegmentName> segments;
 
   private final Map<Long, ArchivedCut> cutByLabel = new HashMap<>();
@@ -50,7 +53,7 @@ public final class CutTimes {
     cutByLabel.putIfAbsent(cut.getMillis(), cut);
   }
 
-  /** The time of the cut with this label. If its segment is damaged, the time is estimated. */
+  /** Returns the time of the cut with the given label, or an estimate if its segment is damaged. */
   public long of(long label) throws ArchiveException {
     return time.applyAsLong(cut(label));
   }
@@ -63,7 +66,8 @@ public final class CutTimes {
         try {
           cuts(segment).forEach(this::remember);
         } catch (ArchiveException e) {
-          // Whoever needs the segment itself meets the same trouble, and reports it.
+          // An unreadable segment is ignored here. Any code that needs its entries reports the
+          // failure.
           if (!e.concernsOneObject() && e.reason() != ArchiveException.Reason.VERSION) {
             throw e;
           }
@@ -74,6 +78,7 @@ public final class CutTimes {
         label, _ -> ArchivedCut.newBuilder().setMillis(label - leadBefore(label)).build());
   }
 
+  /** Returns how far the label was ahead of the time at the latest backup up to {@code label}. */
   private long leadBefore(long label) {
     return generation.backups().reversed().stream()
         .map(BackupManifest::getCut)
@@ -87,7 +92,7 @@ public final class CutTimes {
     return SegmentReader.read(store, segment).getCutsList();
   }
 
-  /** {@link Generation#ranges()} in times. */
+  /** Returns {@link Generation#ranges()} converted from labels to times. */
   public List<RestorableRange> ranges() throws ArchiveException {
     List<RestorableRange> times = new ArrayList<>();
     for (RestorableRange labels : labelRanges()) {
@@ -101,7 +106,10 @@ public final class CutTimes {
     return new RestorableRange(from, Math.max(from, of(labels.toMillis())));
   }
 
-  /** Where the cluster's time has jumped ahead, only the labels have a gap. */
+  /**
+   * Returns the restorable ranges of labels, merging ranges that are separated only by a forward
+   * jump of the cluster's clock.
+   */
   private List<RestorableRange> labelRanges() throws ArchiveException {
     List<RestorableRange> joined = new ArrayList<>();
     for (RestorableRange range : generation.ranges()) {
@@ -126,13 +134,19 @@ public final class CutTimes {
     return distanceMillis >= 0 && distanceMillis <= RestorableRange.MAX_CUT_DISTANCE_MILLIS;
   }
 
-  /** A clock that is wrong still tells how long the command has waited between two cuts. */
+  /**
+   * Returns whether two cuts are close together by the backup process's clock, which measures the
+   * interval even if it is set wrong.
+   */
   private boolean isNearByCommand(long before, long after) throws ArchiveException {
     long first = cut(before).getClockMillis();
     return first > 0 && isNear(cut(after).getClockMillis() - first);
   }
 
-  /** By how much the cuts' times jumped over this one, although cuts went on; empty if not. */
+  /**
+   * Returns the size, in milliseconds, of the clock jump that skipped the given time while
+   * archiving continued, or empty if there was none.
+   */
   OptionalLong jumpOver(long millis) throws ArchiveException {
     List<RestorableRange> labels = generation.ranges();
     for (int i = 1; i < labels.size(); i++) {
@@ -150,7 +164,10 @@ public final class CutTimes {
     return ranges.stream().anyMatch(range -> range.contains(label));
   }
 
-  /** The label at which a time is restored; empty if the generation does not cover the time. */
+  /**
+   * Returns the label to restore for the given time, or empty if the generation does not cover that
+   * time.
+   */
   OptionalLong labelAt(long millis) throws ArchiveException {
     for (RestorableRange labels : labelRanges().reversed()) {
       RestorableRange times = times(labels);
@@ -162,7 +179,7 @@ public final class CutTimes {
     return OptionalLong.empty();
   }
 
-  /** The highest label in a range whose time is not after this one. */
+  /** Binary-searches a range for the highest label whose time is at most {@code millis}. */
   private long search(RestorableRange labels, long millis) throws ArchiveException {
     List<ArchivedCut> seen = new ArrayList<>();
     generation.backups().forEach(backup -> seen.add(backup.getCut()));

@@ -16,14 +16,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Leads a restore around damage. An earlier backup of the same chain gives the same point with a
- * longer log. Any other point would lose writes, so it is only recommended.
+ * Lets a restore fall back to an earlier backup when objects are damaged. An earlier backup of the
+ * same chain (gap-free run of archived log) reaches the same cut (consistent set of log positions)
+ * by replaying more log. Any other restore point would lose writes, so it is only recommended in
+ * the error message. Damage is tracked per {@link Generation} (timeline of the cluster).
  */
 public final class Detour {
-  /** A refusal must come soon, so a larger backup is recommended without being read. */
+  /**
+   * The maximum number of bytes read to verify a recommendation. A larger backup is recommended
+   * unverified, so that the error is reported promptly.
+   */
   private static final long PROOF_BYTES = 1L << 30;
 
-  /** Reads what it needs of a point. */
+  /** An operation that reads data of a restore point. */
   public interface Reader<R> {
     R read(RestorePoint point) throws IOException;
   }
@@ -38,18 +43,23 @@ public final class Detour {
     this.proofBytes = proofBytes;
   }
 
-  /** For a restore, which reads a backup before it recommends it. */
+  /** Returns an instance for a restore, which verifies a backup before recommending it. */
   public static Detour of(Archive archive, List<Generation> generations) {
     return new Detour(archive, generations, PROOF_BYTES);
   }
 
-  /** What a restore of the newest cut will do, as far as the damage is known. Reads no backup. */
+  /**
+   * Returns the point that a restore of the newest cut would use, given the known damage. Reads no
+   * backup data.
+   */
   public static RestorePoint forecast(Archive archive, List<Generation> generations)
       throws IOException {
     return new Detour(archive, generations, 0).choose(new RestoreGoal.NewestCut());
   }
 
-  /** Like {@link Archive#choose}, but the point needs nothing that is known to be damaged. */
+  /**
+   * Selects a point like {@link Archive#choose}, but avoids objects that are known to be damaged.
+   */
   public RestorePoint choose(RestoreGoal goal) throws IOException {
     RestorePoint point = chooseByNames(goal);
     Generation found = generation(point.generation());
@@ -61,8 +71,8 @@ public final class Detour {
     if (same.isPresent()) {
       return same.get();
     }
-    // A time asks for the newest cut before it that can be restored, and that may be an earlier
-    // one.
+    // A time goal means the newest restorable cut up to that time, so an earlier cut may satisfy
+    // it.
     Generation intact = found.intact();
     if (goal instanceof RestoreGoal.Time
         && intact.ranges().stream().anyMatch(range -> range.contains(point.cut().getMillis()))) {
@@ -71,15 +81,18 @@ public final class Detour {
     throw refusal(damage.get(), found, point.cut().getMillis());
   }
 
-  /** See {@link RollForward#to}. */
+  /** Extends a cut with the writes up to the given time; see {@link RollForward#to}. */
   public RestorePoint rollForward(RestorePoint cut, long millis, ByteString prefix)
       throws IOException {
     return RollForward.to(millis, prefix, cut, archive, generation(cut.generation()));
   }
 
-  /** Reads a point, and begins again on another way to it whenever an object is bad. */
+  /**
+   * Runs the reader, and retries from another backup of the same point whenever an object is
+   * unreadable.
+   */
   public <R> R read(RestorePoint point, Reader<R> reader) throws IOException {
-    // Each round leaves out another object.
+    // The loop terminates because each iteration excludes one more object.
     for (RestorePoint way = point; ; ) {
       try {
         return reader.read(way);
@@ -89,7 +102,10 @@ public final class Detour {
     }
   }
 
-  /** The same point without the object that a failure names, or else the failure with advice. */
+  /**
+   * Returns an equivalent point that avoids the object that caused the failure. If there is none,
+   * throws the failure with advice appended.
+   */
   private RestorePoint around(RestorePoint point, ArchiveException failure) throws IOException {
     String object = objectAtFault(point, failure).orElseThrow(() -> failure);
     Generation found = note(generation(point.generation()), object, failure);
@@ -100,7 +116,7 @@ public final class Detour {
     return same.get();
   }
 
-  /** The object or segment of a point that a failure names. */
+  /** Returns the name of the point's object or segment that caused the failure, if any. */
   public static Optional<String> objectAtFault(RestorePoint point, ArchiveException failure) {
     Stream<String> objects =
         ManifestObjects.objects(point.backup()).stream()
@@ -110,7 +126,10 @@ public final class Detour {
         .findFirst();
   }
 
-  /** Choosing reads the segment with the cut, and the search for a time some others too. */
+  /**
+   * Selects a point mainly from object names. Selection can still hit damage, because it reads the
+   * segment that contains the cut, and several segments when it searches for a time.
+   */
   private RestorePoint chooseByNames(RestoreGoal goal) throws IOException {
     ArchiveException failure;
     try {
@@ -119,13 +138,13 @@ public final class Detour {
       failure = e;
     }
     Optional<SegmentName> first = noteSegment(failure);
-    // Each round leaves out more of what is damaged.
+    // Retry for as long as each attempt discovers more damaged segments to exclude.
     for (int known = 0; goal instanceof RestoreGoal.Time && known < damageCount(); ) {
       known = damageCount();
       try {
         RestorePoint point =
             archive.choose(goal, generations.stream().map(Generation::intact).toList());
-        // Damage must not decide between two histories.
+        // Damage must not cause a different generation to be selected.
         if (generations.size() == 1
             || first.filter(it -> it.generation().equals(point.generation())).isPresent()) {
           return point;
@@ -145,7 +164,7 @@ public final class Detour {
     return generations.stream().mapToInt(generation -> generation.damage().size()).sum();
   }
 
-  /** Notes the damage of the segment that a failure names, if it names one. */
+  /** Records the segment that caused the failure, if any, as damaged, and returns its name. */
   private Optional<SegmentName> noteSegment(ArchiveException failure) {
     Optional<SegmentName> segment =
         generations.stream()
@@ -177,7 +196,10 @@ public final class Detour {
                 .findFirst());
   }
 
-  /** A backup's own cut is not in the log, so no other backup has it. */
+  /**
+   * Returns a point with the same cut that uses only intact objects. There is none for a backup's
+   * own cut, which is not recorded in the log.
+   */
   private static Optional<RestorePoint> samePoint(Generation found, RestorePoint point) {
     if (point.segments().isEmpty()) {
       return Optional.empty();
@@ -206,7 +228,10 @@ public final class Detour {
         failure.reason(), failure.getMessage() + ". " + advice(found, wantedMillis), failure);
   }
 
-  /** Names the newest point that is left up to the wanted one, or else the first after it. */
+  /**
+   * Returns a message that recommends the newest usable point up to {@code wantedMillis}, or else
+   * the first one after it.
+   */
   private String advice(Generation found, long wantedMillis) throws IOException {
     List<BackupManifest> candidates = new ArrayList<>();
     for (BackupManifest backup : found.backups()) {

@@ -20,15 +20,19 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What a target holds of one history of a cluster, as one listing found it.
+ * The contents of one generation in backup storage, as of one listing. A generation is a timeline
+ * of a cluster; each restore starts a new one. It consists of backups and of chains, which are
+ * gap-free sequences of archived log segments. Both contain cuts (consistent sets of log positions,
+ * one per group), which are identified by their timestamps.
  *
- * @param inventory the default instance when it cannot be read
- * @param backups those with a readable manifest, oldest first
- * @param chains by name, which sorts them by age
- * @param objects everything in the generation's folder, by name
- * @param problems with the inventory and the manifests
- * @param damage what is wrong with other objects that were read, by their names. Backups, logs and
- *     ranges are what the names promise; {@link #intact} has what is left of them
+ * @param inventory the catalog of backups and chains that must exist, or the default instance if it
+ *     is unreadable
+ * @param backups the readable manifests, oldest first
+ * @param chains the chains by name, and therefore oldest first
+ * @param objects all objects in the generation's directory, sorted by name
+ * @param problems the failures to read the inventory and the manifests
+ * @param damage the failures to read other objects, by object name. The backups, logs and ranges
+ *     ignore this damage; {@link #intact} takes it into account
  */
 public record Generation(
     String name,
@@ -55,7 +59,7 @@ public record Generation(
     return new Generation(name, inventory, backups, chains, objects, problems, all);
   }
 
-  /** Without the backups and the segments that are known to be damaged. */
+  /** Returns a copy without the backups and segments that are known to be damaged. */
   public Generation intact() {
     if (damage.isEmpty()) {
       return this;
@@ -70,7 +74,10 @@ public record Generation(
     return new Generation(name, inventory, whole, left, objects, problems, damage);
   }
 
-  /** The cluster's name; empty when no object that has it can be read. */
+  /**
+   * Returns the cluster's name, or an empty string if neither a manifest nor the inventory is
+   * readable.
+   */
   public String cluster() {
     return backups.isEmpty() ? inventory.getCluster() : backups.getLast().getCluster();
   }
@@ -83,7 +90,7 @@ public record Generation(
     return objects.stream().mapToLong(Target.Listed::size).sum();
   }
 
-  /** The ids of all backups, also of those whose manifest is missing or damaged. */
+  /** Returns the ids of all backups, including backups whose manifest is missing or damaged. */
   public SortedSet<String> backupIds() {
     return GenerationReader.backupIds(name, inventory, objects);
   }
@@ -95,7 +102,9 @@ public record Generation(
     return at < 0 ? Optional.empty() : Optional.of(objects.get(at));
   }
 
-  /** Why a backup's own cut cannot be restored, if that is known. */
+  /**
+   * Returns the known damage, if any, to a backup's manifest or to the objects that it references.
+   */
   public Optional<ArchiveException> damageOf(BackupManifest backup) {
     if (damage.isEmpty()) {
       return Optional.empty();
@@ -108,7 +117,7 @@ public record Generation(
         .findFirst();
   }
 
-  /** The last round of a chain that the inventory knows; 0 = none. */
+  /** Returns the chain's last sequence number according to the inventory, or 0 if there is none. */
   public long recordedSequence(String chain) {
     return inventory.getChainsList().stream()
         .filter(extent -> extent.getChain().equals(chain))
@@ -120,18 +129,22 @@ public record Generation(
     return chains.getOrDefault(chain, LogChainListing.EMPTY);
   }
 
-  /** The segments that continue a backup, up to the first that is missing. */
+  /** Returns the log segments that follow a backup, up to the first missing segment. */
   public List<StoredSegment> logAfter(BackupManifest backup) {
     return chain(backup.getChain()).from(backup.getNextSequence());
   }
 
-  /** The segment whose absence ends the log after a backup too early, if there is one. */
+  /**
+   * Returns an exception for the missing segment that truncates the log after a backup, if there is
+   * one.
+   */
   public Optional<ArchiveException> missingAfter(BackupManifest backup) {
     if (backup.getChain().isEmpty()) {
       return Optional.empty();
     }
     LogChainListing chain = chain(backup.getChain());
-    // A listing may have a segment that was written meanwhile, yet lack the one before it.
+    // Prefer the inventory: a listing that races with a writer may include a segment but miss its
+    // predecessor.
     long certain = hasInventory() ? recordedSequence(backup.getChain()) : chain.lastSequence();
     long absent = chain.firstAbsent(backup.getNextSequence());
     return absent > certain
@@ -140,7 +153,7 @@ public record Generation(
             ArchiveException.missing(SegmentName.describe(name, backup.getChain(), absent)));
   }
 
-  /** The {@link #problems}, the segments that are missing after a backup, and the damage. */
+  /** Returns the {@link #problems}, the segments missing after each backup, and the damage. */
   public List<ArchiveException> allProblems() {
     Map<String, ArchiveException> all = new LinkedHashMap<>();
     Stream.concat(problems.stream(), backups.stream().flatMap(it -> missingAfter(it).stream()))
@@ -149,7 +162,7 @@ public record Generation(
     return List.copyOf(all.values());
   }
 
-  /** The times that can be restored from one backup, oldest first. */
+  /** Returns the time ranges that can be restored from one backup, oldest first. */
   public List<RestorableRange> ranges(BackupManifest backup) {
     List<RestorableRange> ranges = new ArrayList<>();
     long from = backup.getCut().getMillis();
@@ -168,7 +181,7 @@ public record Generation(
     return ranges;
   }
 
-  /** The times that can be restored, oldest first. Between two of them is a gap. */
+  /** Returns the disjoint time ranges that can be restored from any backup, oldest first. */
   public List<RestorableRange> ranges() {
     List<RestorableRange> all = new ArrayList<>();
     backups.forEach(backup -> all.addAll(ranges(backup)));
@@ -186,7 +199,7 @@ public record Generation(
     return merged;
   }
 
-  /** The label of the newest cut that can be restored; 0 = there is none. */
+  /** Returns the timestamp of the newest restorable cut, or 0 if there is none. */
   public long newestMillis() {
     List<RestorableRange> ranges = ranges();
     return ranges.isEmpty() ? 0 : ranges.getLast().toMillis();

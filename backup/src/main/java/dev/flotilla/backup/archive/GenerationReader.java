@@ -21,19 +21,25 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Lists a generation's folder, and reads its inventory and manifests. */
+/**
+ * Loads a {@link Generation} (one timeline of a cluster) from backup storage. Lists its directory,
+ * groups the log segments into chains (gap-free runs of log), and reads the backup manifests and
+ * the inventory (the catalog of what must exist). The inventory is either one object that is
+ * overwritten, or a series of numbered objects beside a format marker.
+ */
 final class GenerationReader {
   private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,199}");
 
   private GenerationReader() {}
 
   static Generation read(ObjectStore store, String name) throws ArchiveException {
-    // Before the listing, so that the listing has everything that the inventory names.
+    // Read the inventory first, so that the listing includes everything that the inventory names.
     StoredInventory stored = StoredInventory.read(store, name);
     List<ArchiveException> problems = new ArrayList<>(stored.problems());
     Inventory inventory = stored.inventory();
     List<Target.Listed> objects = store.list(name + "/");
-    // The inventory is the first object, and a writer may be killed while it writes it.
+    // The inventory is written first. A writer that was killed at that point leaves an empty
+    // generation, not a damaged one.
     if (objects.stream()
         .map(Target.Listed::name)
         .allMatch(it ->
@@ -42,8 +48,9 @@ final class GenerationReader {
       problems.clear();
     }
     if (stored.isNumbered() && hasHoleBeyond(inventory, chains(objects))) {
-      // A numbered inventory lags behind the log. But segments are stored in order, so all before
-      // one that was listed must be in a second listing.
+      // A numbered inventory lags behind the log, so it cannot show whether the hole is real. But
+      // segments are stored in order, so a second listing must include every predecessor of a
+      // segment in the first.
       Inventory.Builder certain = inventory.toBuilder();
       chains(objects)
           .forEach((chain, log) -> StoredInventory.extend(certain, chain, log.lastSequence()));
@@ -104,7 +111,7 @@ final class GenerationReader {
     problems.add(e);
   }
 
-  /** A manifest's names become paths, so they must not lead anywhere else. */
+  /** Validates a manifest's file and object names, to prevent path traversal. */
   private static BackupManifest checked(String object, BackupManifest manifest)
       throws ArchiveException {
     for (GroupBackup group : manifest.getGroupsList()) {

@@ -15,14 +15,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which of a target's generations is the living one. Two clusters do not share a clock, so their
- * labels are compared only if both generations are of release 0.3, which recorded nothing else.
+ * Determines which generation in a target (backup storage location) is the current one. A
+ * generation is a timeline of a cluster; each restore starts a new one. A label is the timestamp of
+ * a restore point by its cluster's clock. Two clusters do not share a clock, so labels are compared
+ * across generations only if release 0.3, which recorded no ancestry, wrote both.
  *
- * <p>A generation replaces its ancestors, and whatever else the target had when it began. But it
- * replaces none that was written to afterwards, because that one's cluster has gone on beside it.
+ * <p>A generation supersedes its ancestors and all other generations that the target held when it
+ * began. The exception is a generation that was written to afterwards, because its cluster has kept
+ * running in parallel.
  */
 public final class Lineage {
-  /** A restored log begins at the microseconds since 1970, which no other log reaches. */
+  /**
+   * A lower bound on the log indexes of a restored cluster. A restored log starts at the time in
+   * microseconds since 1970, an index that no other log reaches.
+   */
   private static final long LEAST_RESTORED_INDEX = 1L << 50;
 
   private final List<Generation> generations;
@@ -35,7 +41,7 @@ public final class Lineage {
     return new Lineage(List.copyOf(generations));
   }
 
-  /** Empty for a generation that release 0.3 has begun. */
+  /** Returns the recorded ancestry, or empty if release 0.3 started the generation. */
   public static Optional<Descent> descent(Generation generation) {
     return generation.inventory().hasDescent()
         ? Optional.of(generation.inventory().getDescent())
@@ -45,12 +51,17 @@ public final class Lineage {
             .findFirst();
   }
 
-  /** The generation that this one was restored, recovered or rolled back from, if that is known. */
+  /**
+   * Returns the generation from which the given one was restored, recovered or rolled back, if
+   * known.
+   */
   public static Optional<String> parent(Generation generation) {
     return descent(generation).flatMap(it -> it.getAncestorsList().stream().findFirst());
   }
 
-  /** The highest label that was written into a generation, restorable or not; 0 = none. */
+  /**
+   * Returns the highest label written to a generation, restorable or not, or 0 if there is none.
+   */
   public static long lastLabel(Generation generation) {
     long last = generation.inventory().getLastLabel();
     for (BackupManifest backup : generation.backups()) {
@@ -64,7 +75,7 @@ public final class Lineage {
     return last;
   }
 
-  /** The generations, each after those that it replaces. */
+  /** Returns the generations, each after the generations that it supersedes. */
   public List<Generation> inOrder() {
     return generations.stream()
         .sorted(
@@ -75,9 +86,9 @@ public final class Lineage {
   }
 
   /**
-   * The generation with a backup that replaces all others with one.
+   * Returns the generation that supersedes all others, considering only generations with a backup.
    *
-   * @throws ArchiveException when there is none, with advice
+   * @throws ArchiveException with advice for the operator, if there is no such generation
    */
   public Generation living() throws ArchiveException {
     List<Generation> usable = generations.stream().filter(it -> !it.backups().isEmpty()).toList();
@@ -95,7 +106,7 @@ public final class Lineage {
                 .formatted(usable.stream().map(Lineage::describe).collect(joining(", "))));
   }
 
-  /** What an operator should know when this generation is taken without having been named. */
+  /** Returns the warnings for the operator when the given generation is selected by default. */
   public List<String> notices(Generation taken) {
     List<String> notices = new ArrayList<>();
     for (Generation other : generations) {
@@ -116,7 +127,7 @@ public final class Lineage {
     return notices;
   }
 
-  /** Names a generation in a list to choose from. */
+  /** Describes a generation for a message that asks the operator to choose one. */
   static String describe(Generation generation) {
     return "%s of the cluster %s%s"
         .formatted(
@@ -125,7 +136,7 @@ public final class Lineage {
             parent(generation).map(parent -> " (descends from " + parent + ")").orElse(""));
   }
 
-  /** Whether a generation is recorded to have begun after another. */
+  /** Returns whether {@code later} is recorded as having begun after {@code earlier}. */
   static boolean follows(Generation later, Generation earlier) {
     return descends(later, earlier) || extentFound(later, earlier).isPresent();
   }
@@ -162,6 +173,7 @@ public final class Lineage {
     return descent(child).filter(it -> it.getAncestorsList().contains(ancestor.name())).isPresent();
   }
 
+  /** Returns how far {@code other} had been written when {@code finder} began, if recorded. */
   private static Optional<GenerationExtent> extentFound(Generation finder, Generation other) {
     return descent(finder).stream()
         .flatMap(descent -> descent.getFoundList().stream())
@@ -174,8 +186,10 @@ public final class Lineage {
   }
 
   /**
-   * The record is in {@code meta}, so it goes back with the nodes' folders. Nothing was written
-   * after the last lease that it knows had ended, unless by a history that is now lost.
+   * Returns whether the generation has a label later than the cluster's backup record allows, which
+   * shows that the cluster was rolled back. The record is stored in the metadata group, so it is
+   * rolled back with the nodes' data directories. Only a lost history can have written after the
+   * record's last writer lease expired.
    */
   public static boolean isBeyond(Generation found, BackupRecord record, String lease) {
     TargetRecord target = record.getTargetsMap().get(lease);

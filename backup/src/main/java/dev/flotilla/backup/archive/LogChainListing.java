@@ -5,11 +5,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The segments of one chain. While segments are merged, or after a merge was interrupted, a round
- * is in two of them; the merged one counts.
+ * The stored segments of one chain, a run of archived log with consecutive sequence numbers. Each
+ * segment covers a range of these numbers. During a merge of segments, or after an interrupted one,
+ * two segments may cover the same number; the merged segment takes precedence.
  *
- * @param segments in order, without overlap
- * @param replaced segments whose rounds are all in a merged one
+ * @param segments the effective segments, in order and without overlap
+ * @param replaced the segments that a merged segment covers completely
  */
 public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> replaced) {
   public static final LogChainListing EMPTY = new LogChainListing(List.of(), List.of());
@@ -29,7 +30,7 @@ public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> 
     return new LogChainListing(List.copyOf(segments), List.copyOf(replaced));
   }
 
-  /** The segments from the one with this round on, up to the first that is missing. */
+  /** Returns the contiguous segments that start with the segment containing {@code sequence}. */
   public List<StoredSegment> from(long sequence) {
     List<StoredSegment> unbroken = new ArrayList<>();
     long next = sequence;
@@ -45,7 +46,7 @@ public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> 
     return unbroken;
   }
 
-  /** The first round from {@code sequence} on that no segment has. */
+  /** Returns the first sequence number at or after {@code sequence} that no segment covers. */
   public long firstAbsent(long sequence) {
     List<StoredSegment> unbroken = from(sequence);
     return unbroken.isEmpty() ? sequence : unbroken.getLast().name().last() + 1;

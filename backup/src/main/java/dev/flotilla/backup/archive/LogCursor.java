@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Follows one group's log from its checkpoint to a position, and checks that it has no hole. */
+/**
+ * Decodes one group's archived log from its checkpoint to an end position, and checks that no entry
+ * is missing.
+ */
 final class LogCursor {
   private final CutPosition end;
   private long index;
@@ -24,7 +27,10 @@ final class LogCursor {
     term = checkpoint.getTerm();
   }
 
-  /** The entries that come next; empty when all are known already or after the end. */
+  /**
+   * Returns the next entries in {@code log}, or empty if all were already consumed or are past the
+   * end position.
+   */
   Optional<ArchivedEntries> advance(String object, GroupEntries log) throws ArchiveException {
     List<CommittedEntry> entries = new ArrayList<>();
     for (Entry entry : log.getEntriesList()) {

@@ -5,7 +5,10 @@ import dev.flotilla.proto.archive.v1.ObjectReference;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a backup's manifest refers to. */
+/**
+ * Lists the objects that a backup's manifest references: chunks of checkpoint files, and log
+ * entries.
+ */
 public final class ManifestObjects {
   private ManifestObjects() {}
 
@@ -23,7 +26,7 @@ public final class ManifestObjects {
         .toList();
   }
 
-  /** The backup's size, the objects that it shares with others included. */
+  /** Returns the backup's size, including the objects that it shares with other backups. */
   public static long bytes(BackupManifest backup) {
     return objects(backup).stream().mapToLong(ObjectReference::getSize).sum();
   }

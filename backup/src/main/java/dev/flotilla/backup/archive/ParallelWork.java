@@ -10,25 +10,29 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Works on a few items at once, and hands over the results in order. The width bounds the memory.
+ * Processes items concurrently, and delivers the results in order.
  *
- * @param width how many items are started and not yet handed over
+ * @param width the maximum number of items that are started but not yet delivered, which bounds
+ *     memory use
  */
 public record ParallelWork(Executor executor, int width) {
-  /** One item after the other, on the caller's thread. */
+  /** An instance that processes items sequentially on the caller's thread. */
   public static final ParallelWork SERIAL = new ParallelWork(Runnable::run, 1);
 
-  /** Runs on the executor. */
+  /** Processes one item, on the executor. */
   public interface Task<I, R> {
     R run(I item) throws IOException;
   }
 
-  /** Runs on the caller's thread. */
+  /** Receives one result, on the caller's thread. */
   public interface Receiver<I, R> {
     void accept(I item, R result) throws IOException;
   }
 
-  /** Ends at the first failure. No task is still running when it returns or throws. */
+  /**
+   * Processes the items, stopping at the first failure. No task is still running when this method
+   * returns or throws.
+   */
   public <I, R> void forEach(List<I> items, Task<I, R> task, Receiver<I, R> receiver)
       throws IOException {
     Deque<CompletableFuture<R>> running = new ArrayDeque<>();

@@ -24,9 +24,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Finds the backup and the segments of the point that an operator asks for. */
+/**
+ * Resolves a {@link RestoreGoal} to a generation (timeline of the cluster), a backup, and the log
+ * segments up to a cut (a consistent set of log positions, one per group). A cut has both a
+ * wall-clock time and a label, which is its timestamp by the cluster's clock and can be ahead of
+ * real time.
+ */
 final class PointChoice {
-  /** How far after all of an archive's times a time must be, to be taken for a label. */
+  /**
+   * How far outside all archived times a requested time must be before it is interpreted by another
+   * clock.
+   */
   private static final long LABEL_DISTANCE_MILLIS = Duration.ofDays(1).toMillis();
 
   private final ObjectStore store;
@@ -102,8 +110,8 @@ final class PointChoice {
     if (!having.isEmpty()) {
       return at(only(having, "the time " + Instant.ofEpochMilli(millis)), label).with(notices);
     }
-    // The command's clock may have been the wrong one. But with a small lead, a time just after
-    // the archive would be taken for the label of an older cut.
+    // The backup process's clock may have been the wrong one, so try the time as a label. The
+    // margin keeps a time just after the archive's end from matching the label of an older cut.
     if (times.stream().allMatch(range -> millis > range.toMillis() + LABEL_DISTANCE_MILLIS)
         && !withLabel(generations, millis).isEmpty()) {
       return label(generations, millis)
@@ -130,7 +138,10 @@ final class PointChoice {
             Instant.ofEpochMilli(millis + jumpMillis));
   }
 
-  /** For an archive that was written while the nodes' clocks were far ahead. */
+  /**
+   * Resolves a time by the backup process's clock alone, for an archive that was written while the
+   * nodes' clocks were far ahead.
+   */
   private Optional<RestorePoint> byCommandsClock(List<Generation> generations, long millis)
       throws ArchiveException {
     List<Generation> having = new ArrayList<>();
@@ -165,7 +176,10 @@ final class PointChoice {
         .toList();
   }
 
-  /** The newest cut with this label or an earlier one, which one of the ranges must have. */
+  /**
+   * Returns the newest cut whose label is at most {@code millis}, which must be in a restorable
+   * range.
+   */
   private RestorePoint at(Generation generation, long millis) throws ArchiveException {
     BackupManifest backup =
         generation.backups().reversed().stream()
@@ -215,8 +229,9 @@ final class PointChoice {
   }
 
   /**
-   * A log that is catching up may not have reached the backup's cut. It may then lack a group that
-   * was added before that cut, and still have one that was removed before it.
+   * Returns each group's last archived position. An archived log that is catching up may not have
+   * reached the backup's cut. Such a log may lack a group that was added before that cut, and still
+   * contain a group that was removed before it.
    */
   private static Collection<CutPosition> ends(
       BackupManifest backup, LogSegment last, boolean hasLaterCut) {
@@ -227,7 +242,8 @@ final class PointChoice {
       CutPosition first = atBackup.get(at.getGroup());
       if (first != null) {
         CutPosition.Builder later = (at.getIndex() > first.getIndex() ? at : first).toBuilder();
-        // An earlier backup, which lacks the group, may have to stand in for this one.
+        // Keep the added-group information, because the restore may fall back to an earlier backup
+        // that lacks the group.
         ends.put(at.getGroup(), (at.hasAdded() ? later.setAdded(at.getAdded()) : later).build());
       } else if (at.hasAdded()
           && at.getAdded().getSequence() >= backup.getNextSequence()
@@ -238,7 +254,7 @@ final class PointChoice {
     return ends.values();
   }
 
-  /** The newest of the backups that reach the newest cut. */
+  /** Returns the newest backup from which the newest cut can be restored. */
   private static BackupManifest furthest(Generation generation) {
     long newest = generation.newestMillis();
     return generation.backups().reversed().stream()
@@ -247,7 +263,7 @@ final class PointChoice {
         .orElseThrow();
   }
 
-  /** The living generation, provided that no damage hides a newer cut or generation. */
+  /** Returns the current generation. Throws if damage may be hiding a newer cut or generation. */
   private Generation living(List<Generation> generations) throws ArchiveException {
     Generation living = Lineage.of(generations).living();
     BackupManifest furthest = furthest(living);

@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Proves that backups are whole by reading them. No object is read twice. */
+/**
+ * Verifies the backups of one generation (timeline of the cluster) by reading their objects, and
+ * accumulates the damage found. No object is read twice.
+ */
 public final class ReadBack {
   private interface Read {
     Object run() throws ArchiveException;
@@ -33,17 +36,18 @@ public final class ReadBack {
     this.progress = progress;
   }
 
-  /** The generation, with the damage that is known by now. */
+  /** Returns the generation with the damage found so far. */
   public Generation found() {
     return found;
   }
 
   /**
-   * Reads the objects that the listing lacks or shows with a wrong size, up to one bad one for each
-   * backup. Only a read decides, because a listing may be incomplete, or race with a writer.
+   * Reads the objects that the listing omits, or shows with a wrong size or in cold storage,
+   * stopping at each backup's first bad object. Only a read is conclusive, because a listing may be
+   * incomplete or race with a writer.
    */
   void checkSuspects() throws ArchiveException {
-    // Each backup may have a log of thousands of segments.
+    // Scan the listing once first, because each backup's log may have thousands of segments.
     long empty = archive.store().storedSize(0);
     boolean logIsSuspect =
         found.objects().stream().anyMatch(object -> object.isArchived() || object.size() < empty);
@@ -87,7 +91,10 @@ public final class ReadBack {
         || listed.get().size() != archive.store().storedSize(object.getSize());
   }
 
-  /** Reads a backup's objects up to the first bad one. Its log is not read. */
+  /**
+   * Reads a backup's objects up to the first bad one, and returns whether all are intact. The log
+   * after the backup is not read.
+   */
   public boolean isWhole(BackupManifest backup) throws IOException {
     if (found.damageOf(backup).isPresent()) {
       return false;
@@ -117,7 +124,7 @@ public final class ReadBack {
     }
   }
 
-  /** How much {@link #isWhole} would read at most. */
+  /** Returns the maximum number of bytes that {@link #isWhole} would read. */
   public long unreadBytes(BackupManifest backup) {
     return unread(backup).stream().mapToLong(ObjectReference::getSize).sum();
   }
@@ -155,7 +162,7 @@ public final class ReadBack {
     }
   }
 
-  /** Returns whether the object is intact. */
+  /** Records the result of a read, and returns whether the object is intact. */
   private boolean note(String object, Optional<ArchiveException> problem) {
     problem.ifPresentOrElse(
         it -> found = found.withDamage(Map.of(object, it)), () -> intact.add(object));

@@ -17,14 +17,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Chooses where each group's log ends, at a time between two cuts. Timestamps alone are not enough,
- * because the clocks of groups and balancers differ a little:
+ * Computes a recovery line, as in rollback recovery: the position at which each group's log ends
+ * for a time between two cuts (recorded consistent sets of log positions). Timestamps alone are not
+ * enough, because the clocks of groups and balancers differ slightly:
  *
  * <ul>
- *   <li>The first deletes of a flush may be stamped before the time at which it began. So the time
- *       moves back to the first delete of that form within the tolerance.
- *   <li>A step of two-phase commit may be stamped before a step that caused it. So a log is rolled
- *       back until it has no step whose cause is missing, as in rollback recovery.
+ *   <li>The first deletes of a bulk deletion such as FLUSHDB may have timestamps before its start
+ *       time. So the time moves back to the first such delete within the clock tolerance.
+ *   <li>A step of two-phase commit may have an earlier timestamp than a step that caused it. So a
+ *       log is rolled back until it has no step whose cause is missing.
  * </ul>
  */
 final class RecoveryLine {
@@ -52,7 +53,9 @@ final class RecoveryLine {
   private int items;
 
   /**
-   * @param prefix the keys whose deletion must come after the line
+   * Creates a recovery line for the given time.
+   *
+   * @param prefix the prefix of the keys whose deletion must come after the line
    */
   RecoveryLine(long wantedMillis, ByteString prefix) {
     this.wantedMillis = wantedMillis;
@@ -60,7 +63,9 @@ final class RecoveryLine {
     millis = wantedMillis;
   }
 
-  /** Takes the next entries of a group of the kind {@code kv}, from one cut up to the next. */
+  /**
+   * Adds the next entries of a sharded group. The caller supplies all entries between the two cuts.
+   */
   void add(ArchivedEntries next) throws ArchiveException {
     for (CommittedEntry entry : next.entries()) {
       if (++items > MAX_ITEMS) {
@@ -81,7 +86,7 @@ final class RecoveryLine {
     switch (command.getOpCase()) {
       case BATCH -> command.getBatch().getCommandsList().forEach(inner -> inspect(inner, at));
       case DELETE -> {
-        // A flush sends unconditional deletes, whereas Redis's DEL has a condition.
+        // A bulk deletion sends unconditional deletes, whereas Redis's DEL has a condition.
         if (!command.getDelete().hasCondition()
             && command.getDelete().getKey().startsWith(prefix)
             && at.stampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
@@ -111,14 +116,15 @@ final class RecoveryLine {
   }
 
   /**
-   * Moves the earlier cut forward to the line. Every entry stamped before its label is included.
+   * Returns the earlier cut advanced to the recovery line. The result includes every entry that is
+   * older than the result's timestamp.
    */
   ArchivedCut advance(ArchivedCut cut) {
     long endMillis = millis;
     for (List<Position> log : logs.values()) {
       log.stream().filter(at -> at.stampMillis >= endMillis).findFirst().ifPresent(this::truncate);
     }
-    // Each round but the last shortens a log, so the loop ends.
+    // Each iteration but the last shortens a log, so the loop terminates.
     for (boolean changed = true; changed; ) {
       changed = false;
       for (List<Step> steps : attempts.values()) {
@@ -141,7 +147,10 @@ final class RecoveryLine {
     return line.build();
   }
 
-  /** Drops an attempt's steps that follow a missing phase, and returns whether there were any. */
+  /**
+   * Drops the steps of a transaction attempt that follow a missing phase, and returns whether there
+   * were any.
+   */
   private boolean rollBack(List<Step> steps) {
     Phase missing =
         steps.stream()

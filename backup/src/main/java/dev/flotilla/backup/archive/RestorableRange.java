@@ -1,11 +1,15 @@
 package dev.flotilla.backup.archive;
 
 /**
- * Times that can be restored: from one cut's label to another's, both included. A backup without a
- * log is a range of one instant. Between two ranges is a gap.
+ * An inclusive range of times that can be restored from a backup and its archived log. Both ends
+ * are timestamps of cuts (consistent sets of log positions, one per group). A backup without a log
+ * has a range of one instant.
  */
 public record RestorableRange(long fromMillis, long toMillis) {
-  /** Cuts that are further apart have a gap between them. */
+  /**
+   * The maximum interval between consecutive cuts in a range. A longer interval is a gap, which
+   * cannot be restored.
+   */
   public static final long MAX_CUT_DISTANCE_MILLIS = 60_000;
 
   public boolean contains(long millis) {

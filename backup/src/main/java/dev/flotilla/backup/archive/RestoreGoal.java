@@ -5,27 +5,32 @@ import dev.flotilla.text.InvalidValueException;
 import dev.flotilla.text.Times;
 import java.time.Instant;
 
-/** The point that an operator asks for. */
+/**
+ * The recovery target that an operator requests for a restore. Most goals select a cut: a
+ * consistent set of log positions, one per group.
+ */
 public sealed interface RestoreGoal {
-  /** The newest cut at or before this time; see {@link CutTimes}. */
+  /** The newest cut at or before a wall-clock time; see {@link CutTimes}. */
   record Time(long millis) implements RestoreGoal {}
 
-  /** The newest cut with this label or an earlier one, whatever the command's clock showed. */
+  /**
+   * The newest cut whose label (its timestamp by the cluster's clock) is at most {@code millis},
+   * regardless of the backup process's clock.
+   */
   record Label(long millis) implements RestoreGoal {}
 
   /** The cut of one backup. */
   record Backup(String id) implements RestoreGoal {}
 
-  /** The newest cut. */
   record NewestCut() implements RestoreGoal {}
 
-  /** All that was archived, also after the newest cut. */
+  /** The end of the archived log, including the entries after the newest cut. */
   record End() implements RestoreGoal {}
 
   /**
-   * Reads {@code end}, {@code latest}, a backup's id, or a time.
+   * Parses {@code end}, {@code latest}, a backup's id, or a time.
    *
-   * @param now from which a time such as {@code -5m} counts
+   * @param now the reference for a relative time such as {@code -5m}
    * @throws IllegalArgumentException with a message for operators
    */
   static RestoreGoal parse(String text, Instant now) {

@@ -14,13 +14,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a restore reads: a backup, and the log after it up to one position of each group.
+ * The input of a restore: a backup, and the archived log after it up to one position per group.
  *
- * @param cut where each group's log ends. At the end of an archive the positions are not of one
- *     instant, and the label is that of the last real cut before them
- * @param consistent whether the positions are a real cut
- * @param segments of the log after the backup, in order
- * @param notices sentences for the operator, about a choice that may not be the one meant
+ * @param generation the name of the cluster timeline that the backup belongs to
+ * @param cut the position at which each group's log ends. At the end of an archive the positions
+ *     are from different instants, and the timestamp is that of the last consistent cut before them
+ * @param consistent whether the positions form a consistent cut, all taken at the same instant
+ * @param segments the log segments after the backup, in order
+ * @param notices warnings for the operator that this point may not be the intended one
  */
 public record RestorePoint(
     String generation,
@@ -50,8 +51,9 @@ public record RestorePoint(
   }
 
   /**
-   * The groups that exist at this point, {@code meta} included, with their checkpoints. That of a
-   * group which was added after the backup is the empty state before its first entry.
+   * Returns the groups that exist at this point, including the metadata group, with their
+   * checkpoints. A group that was added after the backup has an empty checkpoint that precedes its
+   * first entry.
    */
   public List<GroupBackup> groups() {
     Map<Integer, GroupBackup> backedUp = new HashMap<>();
@@ -72,17 +74,20 @@ public record RestorePoint(
     return groups;
   }
 
-  /** Whether every group of the cut has a state to begin with. */
+  /** Returns whether every group in the cut has a checkpoint to start from. */
   boolean hasAllGroups() {
     return groups().size() == cut.getPositionsCount();
   }
 
-  /** The last entry of a group at this point; empty when the group does not exist then. */
+  /**
+   * Returns the position of a group's last entry, or empty if the group does not exist at this
+   * point.
+   */
   public Optional<CutPosition> position(int group) {
     return cut.getPositionsList().stream().filter(at -> at.getGroup() == group).findFirst();
   }
 
-  /** What {@link Archive#fetchCheckpoint} counts for all groups. */
+  /** Returns the total progress that {@link Archive#fetchCheckpoint} reports for all groups. */
   public long checkpointBytes() {
     return groups().stream().mapToLong(RestorePoint::checkpointBytes).sum();
   }
@@ -95,7 +100,9 @@ public record RestorePoint(
         .sum();
   }
 
-  /** What {@link Archive#readLog} counts when it reads all groups at once. */
+  /**
+   * Returns the total progress that {@link Archive#readLog} reports when one call reads all groups.
+   */
   public long logBytes() {
     return segments.stream().mapToLong(StoredSegment::size).sum()
         + groups().stream()

@@ -13,17 +13,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extends a cut by the sharded writes up to a time, so that an undelete also finds the keys of the
- * last seconds before a deletion. Keyspaces stay at the cut.
+ * Extends a cut (a consistent set of log positions, one per group) with the sharded groups' writes
+ * up to a given time. This lets an undelete recover the keys written in the last seconds before a
+ * deletion. The groups that serve etcd's API stay at the cut.
  */
 final class RollForward {
   private RollForward() {}
 
   /**
-   * Returns the later point, or else the cut with a notice that gives the reason.
+   * Returns the later restore point or, if that is impossible, {@code cut} with a notice that gives
+   * the reason.
    *
-   * @param cut the newest cut at or before the time
-   * @param prefix the keys whose deletion began at that time
+   * @param prefix the prefix of the keys whose deletion began at {@code millis}
+   * @param cut the newest cut at or before {@code millis}
+   * @param generation the archived timeline that contains the cut
    */
   static RestorePoint to(
       long millis, ByteString prefix, RestorePoint cut, Archive archive, Generation generation)
@@ -71,7 +74,7 @@ final class RollForward {
     throw ArchiveException.refused("the archived log ends there");
   }
 
-  /** Leaves out the segments that were written long before the previous cut. */
+  /** Returns the point without the segments that were written long before the previous cut. */
   private static RestorePoint withRecentSegments(RestorePoint point) {
     long since = point.cut().getMillis() - 2 * RestorableRange.MAX_CUT_DISTANCE_MILLIS;
     List<StoredSegment> recent =

@@ -9,11 +9,14 @@ import dev.flotilla.proto.archive.v1.LogSegment;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
 
-/** Reads segments while the service may merge them. */
+/** Reads archived log segments, tolerating concurrent merges by the backup service. */
 final class SegmentReader {
   private SegmentReader() {}
 
-  /** The segment, or the merged one that has replaced it and so has other rounds too. */
+  /**
+   * Reads a segment, or the merged segment that has replaced it and therefore covers more of the
+   * log.
+   */
   static LogSegment read(ObjectStore store, SegmentName name) throws ArchiveException {
     try {
       return readExactly(store, name);
@@ -40,7 +43,10 @@ final class SegmentReader {
     return segment;
   }
 
-  /** A cluster of a later level may have logged commands that this release does not know. */
+  /**
+   * Rejects an object whose feature level (the cluster-wide version that enables new formats) is
+   * too new, because the log may contain commands that this release does not know.
+   */
   static void checkLevel(String object, int level) throws ArchiveException {
     if (level > Levels.NEWEST) {
       throw new ArchiveException(

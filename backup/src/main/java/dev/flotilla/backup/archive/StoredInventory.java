@@ -9,16 +9,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A generation's inventory, in either form: one object that is replaced, or numbered ones beside a
- * marker under the old name, which keeps release 0.3 away.
+ * An inventory as read from backup storage. The inventory is the catalog of the backups and log
+ * chains (gap-free runs of segments) that must exist in a generation (timeline of the cluster). It
+ * is stored either as one object that is overwritten, or as a series of numbered objects. In the
+ * numbered form, a marker object under the unnumbered name makes release 0.3 reject the generation.
  *
- * @param inventory the default instance when it cannot be read
- * @param numbers of the numbered inventories, ascending
- * @param hasMarker whether an intact marker is there
+ * @param inventory the content, or the default instance if it is unreadable
+ * @param numbers the numbers of the numbered inventories, ascending
+ * @param hasMarker whether an intact marker exists
  */
 public record StoredInventory(
     Inventory inventory, List<Long> numbers, boolean hasMarker, List<ArchiveException> problems) {
-  /** A writer deletes an inventory as soon as it has stored the next one. */
+  /**
+   * Reads are retried because a writer deletes an inventory as soon as it has stored the next one.
+   */
   private static final int ATTEMPTS = 3;
 
   public static StoredInventory read(ObjectStore store, String generation) throws ArchiveException {
@@ -45,7 +49,10 @@ public record StoredInventory(
     }
   }
 
-  /** The name of the cluster that a generation belongs to; empty when it cannot be read here. */
+  /**
+   * Returns the name of the cluster that owns a generation, or an empty string if the unnumbered
+   * object is unreadable.
+   */
   public static String cluster(ObjectStore store, String generation) throws ArchiveException {
     return get(store, ObjectNames.inventory(generation), new ArrayList<>())
         .map(Inventory::getCluster)
@@ -69,7 +76,10 @@ public record StoredInventory(
         .toList();
   }
 
-  /** Empty when the object is missing or damaged, which is then added to the problems. */
+  /**
+   * Reads one inventory object. If it is missing or damaged, adds the failure to {@code problems}
+   * and returns empty.
+   */
   public static Optional<Inventory> get(
       ObjectStore store, String object, List<ArchiveException> problems) throws ArchiveException {
     try {
@@ -87,7 +97,10 @@ public record StoredInventory(
     return hasMarker || !numbers.isEmpty();
   }
 
-  /** Raises the end of a chain. */
+  /**
+   * Raises a chain's last sequence number to at least {@code sequence}, adding the chain if
+   * necessary.
+   */
   public static void extend(Inventory.Builder inventory, String chain, long sequence) {
     for (var extent : inventory.getChainsBuilderList()) {
       if (extent.getChain().equals(chain)) {

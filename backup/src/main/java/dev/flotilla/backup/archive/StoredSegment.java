@@ -2,5 +2,5 @@ package dev.flotilla.backup.archive;
 
 import dev.flotilla.backup.format.SegmentName;
 
-/** A log segment as a listing shows it, with its size in the target. */
+/** The name and stored size, in bytes, of an archived log segment. */
 public record StoredSegment(SegmentName name, long size) {}

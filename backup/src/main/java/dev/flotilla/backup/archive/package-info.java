@@ -1,4 +1,7 @@
-/** Reads a target: what it holds, which points can be restored, and their verified content. */
+/**
+ * The backup catalog and reader. Lists the backups and archived logs in a target (backup storage
+ * location), determines which points in time can be restored, and reads and verifies their data.
+ */
 @NullMarked
 package dev.flotilla.backup.archive;
 

@@ -5,23 +5,29 @@ import dev.flotilla.raft.env.DiskFullException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A target cannot give or take what was asked for. The message is for operators. */
+/**
+ * Thrown when an operation on a target (backup storage location) fails or is rejected. The message
+ * is written for operators.
+ */
 public final class ArchiveException extends IOException {
   public enum Reason {
-    /** An object that must exist does not. */
+    /** A required object does not exist. */
     MISSING,
     DAMAGED,
-    /** The key is wrong, is absent, or was given for backups that have none. */
+    /** The encryption key is wrong or absent, or was given for unencrypted backups. */
     KEY,
-    /** A later release wrote it. */
+    /** The object was written by a later release. */
     VERSION,
-    /** The request does not fit what the target holds, such as a time in a gap. */
+    /**
+     * The target's contents cannot satisfy the request, such as a time that the archived log does
+     * not cover.
+     */
     REFUSED,
     /** The target is full, unreachable or refuses access. */
     UNAVAILABLE,
     /** The target does not let an object be replaced or deleted. */
     PROTECTED,
-    /** An object is in a storage class that cannot be read at once. It is not damaged. */
+    /** An object is in a cold storage class and cannot be read immediately, but is not damaged. */
     ARCHIVED
   }
 
@@ -52,19 +58,19 @@ public final class ArchiveException extends IOException {
     return reason;
   }
 
-  /** Whether the target has no room left. */
+  /** Returns whether the target is out of space. */
   public boolean isFull() {
     return DiskFullException.isCauseOf(this)
         || (getCause() instanceof TargetException target
             && target.kind() == TargetException.Kind.FULL);
   }
 
-  /** Whether this object is the one at fault. */
+  /** Returns whether the given object caused this failure. */
   public boolean names(String object) {
     return concernsOneObject() && String.valueOf(getMessage()).contains(object + " ");
   }
 
-  /** Whether one object is at fault, so that others may still be read. */
+  /** Returns whether the failure is limited to one object, so that others may still be readable. */
   public boolean concernsOneObject() {
     return reason == Reason.MISSING || reason == Reason.DAMAGED || reason == Reason.ARCHIVED;
   }

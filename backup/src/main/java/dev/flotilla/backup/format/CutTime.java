@@ -3,29 +3,38 @@ package dev.flotilla.backup.format;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 
 /**
- * When a cut was taken. Its label is the time of the group {@code meta}, which stays ahead for long
- * once a node's clock was. So an earlier time counts if two clocks confirm it: that of the command
- * and that of the node that took the cut. One clock that is behind changes nothing.
+ * Estimates the wall-clock time at which a cut (a consistent set of log positions) was taken. The
+ * cut's timestamp comes from the metadata group's clock, which never goes back and so stays ahead
+ * long after a node's clock was ahead. An earlier time is therefore used if two clocks confirm it:
+ * the backup process's, and that of the node that took the cut. A single clock that is behind has
+ * no effect.
  */
 public final class CutTime {
-  /** Clocks that are set differ by less, and then the label is the more exact. */
+  /**
+   * The maximum skew of synchronized clocks. Within this tolerance, the cut's timestamp is the more
+   * precise value.
+   */
   private static final long TOLERANCE_MILLIS = 1_000;
 
   private CutTime() {}
 
-  /** In milliseconds since 1970. A cut of release 0.3 has only its label. */
+  /**
+   * Returns the cut's time in milliseconds since 1970. Release 0.3 recorded no clock readings, so
+   * its cuts yield their timestamp.
+   */
   public static long of(ArchivedCut cut) {
     return earlier(cut, Math.max(cut.getClockMillis(), cut.getNodeClockMillis()));
   }
 
-  /** The time if the command's clock alone was right. */
+  /** Returns the cut's time, trusting the backup process's clock alone. */
   public static long byCommand(ArchivedCut cut) {
     return earlier(cut, cut.getClockMillis());
   }
 
   /**
-   * What to record as the node's clock. If that has jumped ahead, and the command's clock agrees
-   * with what it would show otherwise, those are the two that confirm each other.
+   * Returns the value to record as the node's clock reading. This is the node's wall clock, unless
+   * that has jumped ahead and the backup process's clock agrees with {@code steadyMillis}, the
+   * node's time without the jump.
    */
   public static long nodeClock(long wallMillis, long steadyMillis, long commandMillis) {
     boolean hasJumped = wallMillis - steadyMillis > TOLERANCE_MILLIS;

@@ -2,19 +2,24 @@ package dev.flotilla.backup.format;
 
 import java.security.GeneralSecurityException;
 
-/** Encrypts objects with an operator's key. Several threads may call it at once. */
+/** Encrypts backup objects with an operator's key. Implementations are thread-safe. */
 public interface Encryption {
-  /** The result can be decrypted only under the same object name. */
+  /** Encrypts an object. The result can be decrypted only under the same object name. */
   byte[] encrypt(String name, byte[] content) throws GeneralSecurityException;
 
   /**
-   * @throws GeneralSecurityException when no key fits, or the bytes were changed
+   * Decrypts an object.
+   *
+   * @throws GeneralSecurityException if no key matches, or the ciphertext was modified
    */
   byte[] decrypt(String name, byte[] bytes, int offset, int length) throws GeneralSecurityException;
 
-  /** The size of what {@link #encrypt} returns. */
+  /** Returns the size of the ciphertext that {@link #encrypt} produces. */
   long encryptedSize(long contentBytes);
 
-  /** A keyed hash of a content's hash, so that names do not tell what the objects hold. */
+  /**
+   * Returns a keyed hash of a content digest, so that content-addressed object names reveal nothing
+   * about the content.
+   */
   byte[] keyedHash(byte[] sha256);
 }

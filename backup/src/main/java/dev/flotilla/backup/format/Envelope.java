@@ -9,11 +9,17 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes around every object's content; the package's text describes them. */
+/**
+ * Encodes and decodes the framing of every backup object: a magic number, a format version, an
+ * encryption flag, the content, and a CRC32C that also covers the object's name.
+ */
 final class Envelope {
   static final int VERSION = 1;
 
-  /** Only of the marker that stands for numbered inventories, so that release 0.3 refuses them. */
+  /**
+   * The version of the marker object, which signals that the inventory (backup catalog) is stored
+   * as numbered objects. Release 0.3 cannot read those, and rejects this version.
+   */
   static final int MARKER_VERSION = 2;
 
   private static final int MAGIC = 0x464c424b; // "FLBK"
@@ -66,7 +72,7 @@ final class Envelope {
       }
       return Arrays.copyOfRange(object, HEADER_BYTES, HEADER_BYTES + length);
     }
-    // Anyone who can write to the target could have made a plain object.
+    // Anyone with write access to the storage could have forged an unencrypted object.
     if (!encrypted) {
       throw new ArchiveException(
           Reason.KEY,

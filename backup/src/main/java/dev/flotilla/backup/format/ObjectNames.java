@@ -7,7 +7,11 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** The names of a target's objects, apart from {@link SegmentName}. */
+/**
+ * Builds the names of the objects in backup storage, except for log segments ({@link SegmentName}).
+ * Each generation (timeline of the cluster) has a directory with an inventory (the catalog of what
+ * must exist), backup manifests, data objects and the archived log.
+ */
 public final class ObjectNames {
   public static final Pattern GENERATION = Pattern.compile("[0-9a-f]{16}");
   public static final Pattern BACKUP_ID = Pattern.compile("[0-9]{8}-[0-9]{6}-[0-9]{3}");
@@ -19,17 +23,23 @@ public final class ObjectNames {
 
   private ObjectNames() {}
 
-  /** The folder of the generation with this number in the cluster's record of backups. */
+  /**
+   * Returns the directory name of the generation with the given number in the cluster's backup
+   * record.
+   */
   public static String generation(long number) {
     return HexFormat.of().toHexDigits(number);
   }
 
-  /** The id of the backup whose cut has this label. Ids sort by time. */
+  /** Returns the id of the backup with the given timestamp. Ids sort by time. */
   public static String backupId(long millis) {
     return ID.format(Instant.ofEpochMilli(millis));
   }
 
-  /** The time in a backup's id or a chain's name. */
+  /**
+   * Returns the timestamp in a backup's id, or in a log directory's name, which has the same
+   * format.
+   */
   public static long millisOf(String id) {
     return Instant.from(ID.parse(id)).toEpochMilli();
   }
@@ -46,6 +56,10 @@ public final class ObjectNames {
     return generation + "/inventories/";
   }
 
+  /**
+   * Returns whether the name is that of the unnumbered inventory, which holds only a format marker
+   * once numbered inventories are in use.
+   */
   static boolean isMarker(String object) {
     return object.endsWith(inventory(""));
   }
@@ -58,6 +72,7 @@ public final class ObjectNames {
     return generation + "/objects/";
   }
 
+  /** Returns the prefix of the empty objects that mark backups in progress. */
   public static String started(String generation) {
     return generation + "/started/";
   }

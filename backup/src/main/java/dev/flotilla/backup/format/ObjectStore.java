@@ -19,9 +19,15 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A target whose objects are checked, versioned and, with a key, encrypted. */
+/**
+ * Adds checksums, format versions, optional encryption and retries to a {@link Target} (backup
+ * storage location).
+ */
 public final class ObjectStore {
-  /** Is asked before each attempt at a change, so that no retry outlives a writer's lease. */
+  /**
+   * A check that runs before each attempt to write or delete, so that no retry outlives the
+   * writer's lease.
+   */
   public interface Permit {
     void check() throws SourceException;
   }
@@ -30,13 +36,15 @@ public final class ObjectStore {
   private final @Nullable Encryption encryption;
   private final @Nullable Retries retries;
 
-  /** A store that repeats no call. */
+  /** Creates a store that does not retry. */
   public ObjectStore(Target target, @Nullable Encryption encryption) {
     this(target, encryption, null);
   }
 
   /**
-   * @param encryption null for a target without a key
+   * Creates a store.
+   *
+   * @param encryption the encryption, or null for an unencrypted target
    */
   public ObjectStore(Target target, @Nullable Encryption encryption, @Nullable Retries retries) {
     this.target = target;
@@ -44,7 +52,7 @@ public final class ObjectStore {
     this.retries = retries;
   }
 
-  /** A store on another target, with the same key. */
+  /** Returns a store for another target, with the same encryption key and without retries. */
   public ObjectStore on(Target other) {
     return new ObjectStore(other, encryption);
   }
@@ -58,7 +66,7 @@ public final class ObjectStore {
     return target.place();
   }
 
-  /** The size that an object with so much content has in the target. */
+  /** Returns the stored size of an object with the given content length. */
   public long storedSize(long contentBytes) {
     return Envelope.size(contentBytes, encryption);
   }
@@ -77,7 +85,10 @@ public final class ObjectStore {
     return put(name, Envelope.VERSION, content, permit);
   }
 
-  /** Stores a generation's marker, in a version of the format that release 0.3 refuses. */
+  /**
+   * Stores a format marker: an object whose format version makes release 0.3 reject the backups
+   * beside it.
+   */
   public void putMarker(String name, byte[] content, Permit permit)
       throws ArchiveException, SourceException {
     var _ = put(name, Envelope.MARKER_VERSION, content, permit);
@@ -92,7 +103,7 @@ public final class ObjectStore {
     try {
       change("write " + name + " to", permit, () -> target.put(name, object));
     } catch (ArchiveException e) {
-      // An attempt whose answer was lost may have stored it.
+      // An earlier attempt whose response was lost may already have stored the object.
       if (e.reason() != Reason.PROTECTED || !holds(name, content)) {
         throw e;
       }
@@ -122,7 +133,11 @@ public final class ObjectStore {
     return parse(name, get(name), parser);
   }
 
-  /** The content that a manifest refers to, checked against its hash. */
+  /**
+   * Returns the content that a manifest references, verified against its hash.
+   *
+   * @param generation the directory of the cluster timeline that the manifest belongs to
+   */
   public byte[] get(String generation, ObjectReference reference) throws ArchiveException {
     String name = ObjectNames.objects(generation) + reference.getName();
     byte[] content = get(name);
@@ -140,12 +155,12 @@ public final class ObjectStore {
     }
   }
 
-  /** How a manifest refers to this content. */
+  /** Returns the content-addressed reference under which a manifest lists the given content. */
   public ObjectReference reference(byte[] content) {
     return reference(sha256(content), content.length);
   }
 
-  /** How a manifest refers to the content with this SHA-256. */
+  /** Returns the reference for content with the given SHA-256 and size. */
   public ObjectReference reference(ByteString hash, long size) {
     byte[] name = hash.toByteArray();
     return ObjectReference.newBuilder()

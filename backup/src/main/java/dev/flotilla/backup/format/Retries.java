@@ -7,23 +7,28 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** Repeats a call to a target while its failure may pass. Thread-safe. */
+/**
+ * Retries calls to backup storage after transient failures, with exponential backoff. Thread-safe.
+ */
 public final class Retries {
-  /** How long one call is repeated. It outlasts the restart of a server. */
+  /** How long one call is retried. The timeout is long enough to outlast a server restart. */
   public static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
 
-  /** These are made however long they take. */
+  /** The number of attempts that are made regardless of how long they take. */
   private static final int FIRST_ATTEMPTS = 3;
 
-  /** The first attempts are worth no line for the operator, unless they take this long. */
+  /**
+   * Failures before attempt {@link #FIRST_ATTEMPTS} are logged only once the call has taken this
+   * long.
+   */
   private static final Duration QUIET = Duration.ofSeconds(10);
 
   private static final Duration TELL_EVERY = Duration.ofSeconds(30);
 
-  /** Lets time pass. */
+  /** Waits between attempts. */
   public interface Sleeper {
     void sleep(Duration time) throws InterruptedException;
   }
@@ -38,7 +43,9 @@ public final class Retries {
   private long tellAtNanos;
 
   /**
-   * @param log takes lines for operators, from any thread
+   * Creates an instance.
+   *
+   * @param log receives messages for operators, and may be called from any thread
    */
   public Retries(Clock clock, Sleeper sleeper, Consumer<String> log) {
     this.clock = clock;

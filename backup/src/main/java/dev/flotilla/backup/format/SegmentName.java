@@ -8,10 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a log segment.
+ * The parsed object name of an archived log segment. A segment holds log entries of all groups, and
+ * cuts (consistent sets of log positions, to which the cluster can be restored).
  *
- * @param first the sequence number of its first round
- * @param firstCutMillis the label of its first cut; 0 = it has no cut
+ * @param generation the cluster timeline that the segment belongs to
+ * @param chain the gap-free run of segments that the segment belongs to
+ * @param first the first sequence number that the segment covers in its chain
+ * @param last the last such number, which differs from {@code first} only in a merged segment
+ * @param firstCutMillis the timestamp of the segment's first cut, or 0 if it has none
  */
 public record SegmentName(
     String generation,
@@ -26,7 +30,7 @@ public record SegmentName(
           "(%s)/log/(%s)/([0-9]{12})-([0-9]{12})(?:-([0-9]{1,18})-([0-9]{1,18}))?"
               .formatted(ObjectNames.GENERATION, ObjectNames.BACKUP_ID));
 
-  /** The name of a segment with these cuts. */
+  /** Returns the name of a segment that contains the given cuts. */
   public static SegmentName of(
       String generation, String chain, long first, long last, List<ArchivedCut> cuts) {
     return new SegmentName(
@@ -38,7 +42,7 @@ public record SegmentName(
         cuts.isEmpty() ? 0 : cuts.getLast().getMillis());
   }
 
-  /** Empty when the object is no segment. */
+  /** Parses an object name, or returns empty if the object is not a segment. */
   public static Optional<SegmentName> parse(String object) {
     Matcher name = NAME.matcher(object);
     if (!name.matches()) {
@@ -55,7 +59,10 @@ public record SegmentName(
             cuts ? Long.parseLong(name.group(6)) : 0));
   }
 
-  /** How messages name a segment of which only one round is known. */
+  /**
+   * Returns a wildcard name, for messages about a segment of which only one sequence number is
+   * known.
+   */
   public static String describe(String generation, String chain, long sequence) {
     return String.format(Locale.ROOT, "%s%s/%012d-*", ObjectNames.log(generation), chain, sequence);
   }

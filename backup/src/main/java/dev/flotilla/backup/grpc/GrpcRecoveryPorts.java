@@ -50,11 +50,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A recovery's calls, over gRPC. Used by one thread. */
+/**
+ * Implements the remote calls of a recovery from quorum loss over gRPC, both to individual nodes
+ * and to the metadata group ({@code meta}). Not thread-safe.
+ */
 public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
   private static final Duration CALL = Duration.ofSeconds(30);
 
-  /** The node flushes its state, and copies up to a whole log. */
+  /**
+   * The timeout for copying a replica, for which the node flushes its state and may copy its whole
+   * log.
+   */
   private static final Duration COPY = Duration.ofMinutes(10);
 
   private final Layout file;
@@ -65,17 +71,17 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
   private final Map<String, ManagedChannel> channels = new HashMap<>();
   private final List<GrpcSeedNode> founders = new ArrayList<>();
 
-  /** The addresses at which a node has answered. */
+  /** The addresses of the nodes that have responded, by node id. */
   private final SortedMap<Integer, String> answering = new TreeMap<>();
 
   private @Nullable MetaConnection meta;
 
   /**
-   * The caller closes the admin client and the network.
+   * Creates an instance. The caller closes the admin client and the network.
    *
-   * @param file the layout of the cluster file
-   * @param addresses the gRPC address of each node of the file
-   * @param answerTimeout a node that is silent for this long counts as down
+   * @param file the nodes and groups that the cluster configuration file defines
+   * @param addresses the gRPC address of each node in that file
+   * @param answerTimeout the time after which an unresponsive node counts as down
    */
   public GrpcRecoveryPorts(
       Layout file,
@@ -182,7 +188,10 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return inMeta(StateStore.in(store()).commit(change)).isPresent();
   }
 
-  /** After its own recovery, {@code meta} may be on none of the nodes that the file names. */
+  /**
+   * Connects to the metadata group on first use. The responding nodes are queried for its members,
+   * because after its recovery the group may be on none of the configured nodes.
+   */
   private MetaStore store() {
     if (meta == null) {
       MetaConnection made = new MetaConnection(file, network);

@@ -1,4 +1,7 @@
-/** The sockets and the clock of a recovery, whose steps have none. */
+/**
+ * The gRPC and system clock adapter for recovery from quorum loss. The recovery logic in {@code
+ * backup.recover} has no network or clock access of any other kind.
+ */
 @NullMarked
 package dev.flotilla.backup.grpc;
 

@@ -6,10 +6,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A service for {@link java.util.ServiceLoader}. The messages of its failures are for operators.
+ * Provides S3 storage and encryption for backups, and is loaded with {@link
+ * java.util.ServiceLoader}. Exception messages are written for operators.
  */
 public interface BackupPlugins {
-  /** Makes no call yet. */
+  /** Returns a backup storage location in S3, without contacting the server. */
   Target s3(S3Settings settings) throws IOException;
 
   Encryption encryption(Path keyFile) throws IOException;
@@ -18,9 +19,10 @@ public interface BackupPlugins {
   void createKey(Path keyFile) throws IOException;
 
   /**
-   * Adds a key for new objects to a key file. The earlier keys stay, to read earlier objects.
+   * Adds a key for new objects to a key file. The earlier keys are kept for reading existing
+   * objects.
    *
-   * @return how many keys the file has now
+   * @return the resulting number of keys in the file
    */
   int rotateKey(Path keyFile) throws IOException;
 }

@@ -4,13 +4,13 @@ import java.net.URI;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in S3 and how to reach it. Nothing is looked up: the SDK's own search for a region or for
- * credentials would ask the cloud's metadata address.
+ * An S3 backup location and its connection settings. All settings are explicit, because the SDK's
+ * default lookup of a region or credentials would query the cloud's metadata service.
  *
- * @param prefix empty, or ends with {@code /}
- * @param endpoint of a server other than Amazon's
+ * @param prefix the key prefix, which is empty or ends with {@code /}
+ * @param endpoint the URL of an S3-compatible server, or null for AWS
  * @param pathStyle whether the bucket is part of the path instead of the host name
- * @param sse null to leave it to the bucket how it encrypts new objects
+ * @param sse the server-side encryption of new objects, or null for the bucket's default
  */
 public record S3Settings(
     String bucket,
@@ -44,27 +44,27 @@ public record S3Settings(
   }
 
   /**
-   * What each upload asks of the server, because a policy may deny those that ask for nothing.
+   * The server-side encryption that each upload requests. A bucket policy may deny uploads that
+   * request none.
    *
-   * @param kmsKey null for the server's default key
+   * @param kmsKey the KMS key, or null for the server's default key
    */
   public record ServerSideEncryption(String algorithm, @Nullable String kmsKey) {}
 
   /**
-   * What lies between the command and the server. Each part may be empty.
+   * The TLS trust and proxy settings for reaching the server. Each component may be empty.
    *
-   * @param authorities the file of the certificates to trust
+   * @param authorities the path of a file with the CA certificates to trust
    * @param noProxy the hosts that are reached directly
    */
   public record Route(String authorities, String httpProxy, String httpsProxy, String noProxy) {
-    /** A proxy's URL may have a password. */
+    /** Omits the proxy URLs, which may contain passwords. */
     @Override
     public String toString() {
       return "Route[" + authorities + "]";
     }
   }
 
-  /** Another prefix of the same bucket. */
   public S3Settings withPrefix(String other) {
     return new S3Settings(bucket, other, region, endpoint, pathStyle, login, route, sse);
   }
@@ -73,10 +73,10 @@ public record S3Settings(
     return new S3Settings(bucket, prefix, region, endpoint, pathStyle, login, route, other);
   }
 
-  /** Where the credentials come from. */
+  /** The source of the credentials. */
   public sealed interface Login {}
 
-  /** Fixed credentials; the token is that of a temporary session. */
+  /** Static credentials, with a session token if they are temporary. */
   public record AccessKey(String id, String secret, @Nullable String token) implements Login {
     @Override
     public String toString() {
@@ -85,14 +85,17 @@ public record S3Settings(
   }
 
   /**
-   * A role that a token service grants for a token, such as that of a pod's service account.
+   * A role that is assumed through STS with a web identity token, such as a pod's service account
+   * token.
    *
-   * @param endpoint of a token service other than Amazon's
+   * @param endpoint the URL of an STS-compatible service, or null for AWS
    */
   public record WebIdentity(String role, String session, String tokenFile, @Nullable URI endpoint)
       implements Login {}
 
-  /** Credentials that the platform hands out and renews. */
+  /**
+   * The credentials of an instance profile or container role, which the platform issues and renews.
+   */
   public enum Role implements Login {
     INSTANCE,
     CONTAINER

@@ -1,6 +1,7 @@
 /**
- * What the module {@code backup-plugins} provides: S3 and encryption. Their libraries are in a
- * folder of their own, which only the commands for backups load, and only when they need it.
+ * The service provider interface for S3 storage and encryption, which the module {@code
+ * backup-plugins} implements. Their libraries are in a separate directory, which only the backup
+ * commands load, on demand.
  */
 @NullMarked
 package dev.flotilla.backup.plugin;

@@ -5,14 +5,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Counts the bytes of long steps, one step after the other. Any thread may call it. */
+/** Tracks the progress, in bytes, of a sequence of long-running steps. Thread-safe. */
 public final class ProgressMeter {
   private static final long REPORT_EVERY_NANOS = Duration.ofMillis(200).toNanos();
 
   /**
-   * @param step what is being done, such as "copying checkpoints"
-   * @param totalBytes 0 = unknown
-   * @param timeLeft at the step's speed so far; empty while that is unknown
+   * The progress of the current step.
+   *
+   * @param step a description such as "copying checkpoints"
+   * @param totalBytes the step's size, or 0 if it is unknown
+   * @param timeLeft an estimate from the step's throughput so far, or empty if there is none
    */
   public record Report(
       String step, long doneBytes, long totalBytes, Optional<Duration> timeLeft, boolean ended) {}
@@ -27,14 +29,17 @@ public final class ProgressMeter {
   private long reportedNanos;
 
   /**
-   * @param listener hears the beginning and end of each step, and five reports a second between
+   * Creates a meter.
+   *
+   * @param listener notified at the start and end of each step, and up to five times per second in
+   *     between
    */
   public ProgressMeter(LongSupplier nanoTime, Consumer<Report> listener) {
     this.nanoTime = nanoTime;
     this.listener = listener;
   }
 
-  /** A meter that tells nobody. */
+  /** Returns a meter that discards its reports. */
   public static ProgressMeter silent() {
     return new ProgressMeter(() -> 0, _ -> {});
   }

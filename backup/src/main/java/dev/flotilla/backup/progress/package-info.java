@@ -1,4 +1,7 @@
-/** Tells how far a long step is, in bytes and time left. */
+/**
+ * Progress reporting for long backup and restore steps: bytes processed and estimated time
+ * remaining.
+ */
 @NullMarked
 package dev.flotilla.backup.progress;
 

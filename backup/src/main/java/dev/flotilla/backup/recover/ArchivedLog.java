@@ -28,14 +28,17 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * All that an archive has of the groups of a cluster.
+ * The backup archive as a source of logs for recovering a group that has lost its quorum. The
+ * archive must belong to the cluster's current generation (timeline; each restore starts a new
+ * one), which is checked against the metadata group ({@code meta}).
  *
- * @param isNamed whether the operator has chosen the generation
+ * @param end the restore point at the end of the archived log
+ * @param isNamed whether the operator chose the generation with {@code --generation}
  */
 public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
   private static final String DOWNLOAD = "download";
 
-  /** Refuses the archive of another cluster, or of another generation of this one. */
+  /** Rejects an archive of another cluster, or of another generation of this cluster. */
   void requireOf(String cluster, ClusterState state, Workspace workspace) throws IOException {
     String location = archive.store().location();
     if (!end.backup().getCluster().equals(cluster)) {
@@ -63,10 +66,11 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
   }
 
   /**
-   * Log positions of two histories cannot be compared, and the longer log would win. A cluster that
-   * was founded again under its name differs from the first only by its nodes' folders.
+   * Rejects an archive of a different history, whose log positions are not comparable and whose log
+   * would be chosen if it were longer. A cluster that was bootstrapped again under the same name
+   * differs only in its nodes' incarnations (the random ids of their data directories).
    *
-   * @param archived reads a key of the archived {@code meta}
+   * @param archived reads a key of the archived metadata group
    */
   static void requireHistory(
       Function<String, Optional<ByteString>> archived,
@@ -98,12 +102,15 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     }
   }
 
-  /** Refuses an archive that went on after the state to which {@code meta} was put back. */
+  /**
+   * Rejects an archive that extends beyond the state to which the metadata group was rolled back.
+   */
   void requireKnownTo(RecoveryPorts ports) throws IOException {
     if (isNamed) {
       return;
     }
-    // In this order, the record covers all that a running service has written.
+    // List the archive first, so that the record covers everything that a running backup service
+    // has written to that listing.
     Generation found = archive.generation(end.generation());
     BackupRecord record = ports.readBackupRecord();
     if (ObjectNames.generation(record.getGeneration()).equals(found.name())
@@ -125,7 +132,10 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     return Detour.of(archive, generation).read(end, reader);
   }
 
-  /** Every way to a point has all its groups. */
+  /**
+   * Returns the group's checkpoint in a point that may start from an earlier backup. Every such
+   * fallback point contains all groups.
+   */
   private static GroupBackup groupIn(RestorePoint way, GroupBackup group) {
     return way.groups().stream()
         .filter(it -> it.getGroup() == group.getGroup())
@@ -133,7 +143,9 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
         .orElseThrow();
   }
 
-  /** Empty if the group is younger than the end of the archive. */
+  /**
+   * Returns a group's archived log, or empty if the group was created after the end of the archive.
+   */
   Optional<LogSource> of(int group) {
     return end.groups().stream()
         .filter(backup -> backup.getGroup() == group)

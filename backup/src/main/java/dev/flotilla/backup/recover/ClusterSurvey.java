@@ -23,11 +23,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What is left of a cluster.
+ * The state of a cluster's surviving nodes, collected before a recovery from quorum loss.
  *
- * @param state the newest that a node has seen, or that {@code meta} has
- * @param inspections of the nodes that answer
- * @param lost the nodes that the operator has given up, now or earlier
+ * @param state the newest cluster state that any node has seen, or the state read from the metadata
+ *     group
+ * @param inspections each responding node's cached cluster state and kept replica copies, by node
+ *     id
+ * @param lost the nodes that the operator has declared permanently lost, in this run or earlier
  */
 record ClusterSurvey(
     ClusterState state,
@@ -36,10 +38,12 @@ record ClusterSurvey(
     SortedMap<Integer, Inspection> inspections,
     SortedSet<Integer> lost) {
 
-  /** Each round finds the nodes that those of the round before know. */
+  /**
+   * The limit on discovery rounds. Each round queries the nodes that the previous round revealed.
+   */
   private static final int MAX_ROUNDS = 4;
 
-  /** Asks all nodes, and refuses if one of the lost ones answers. */
+  /** Queries all nodes, and refuses the recovery if a node declared lost responds. */
   static ClusterSurvey take(RecoveryPorts ports, List<String> lostNames) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
@@ -73,12 +77,12 @@ record ClusterSurvey(
         .givingUp(lostNames);
   }
 
-  /** The same with the state that {@code meta} has, which the nodes may not have seen yet. */
+  /** Returns a copy with the metadata group's state, which the nodes may not have seen yet. */
   ClusterSurvey with(ClusterState newer, List<String> lostNames) {
     return new ClusterSurvey(newer, addresses, reports, inspections, lost).givingUp(lostNames);
   }
 
-  /** The same with new statuses. */
+  /** Queries the nodes again, and returns a copy with their current statuses. */
   ClusterSurvey askAgain(RecoveryPorts ports) {
     NodeReports now = new NodeReports(ports.statuses(addresses));
     return new ClusterSurvey(state, addresses, now, inspections, lost).requireLostNodesOff();
@@ -120,7 +124,11 @@ record ClusterSurvey(
     return node.getState() == NodeState.NODE_STATE_REMOVED;
   }
 
-  /** With an empty folder. It registers itself as soon as {@code meta} serves. */
+  /**
+   * Returns whether a removed node is running again with an empty data directory, and thus a new
+   * incarnation (directory id). Such a node registers itself as soon as the metadata group is
+   * available.
+   */
   private boolean hasReturned(NodeSpec removed) {
     return reports
         .of(removed.getId())
@@ -143,7 +151,10 @@ record ClusterSurvey(
     return this;
   }
 
-  /** A removed node is found too, unless another one has its name by now. */
+  /**
+   * Returns the node with the given name. A removed node is found too, unless its name has been
+   * reused.
+   */
   NodeSpec node(String name) {
     return state
         .nodeNamed(name)
@@ -168,7 +179,7 @@ record ClusterSurvey(
     return addresses.getOrDefault(node, "");
   }
 
-  /** The group's replicas on the nodes that answer, by node. */
+  /** Returns the group's replicas on the responding nodes, by node id. */
   SortedMap<Integer, ReplicaStatus> replicas(int group) {
     SortedMap<Integer, ReplicaStatus> replicas = new TreeMap<>();
     reports
@@ -189,7 +200,7 @@ record ClusterSurvey(
     return and(nodes.stream().map(this::name).toList());
   }
 
-  /** As in {@code n1, n2 and n3}. */
+  /** Joins names in the form {@code n1, n2 and n3}. */
   static String and(List<String> words) {
     List<String> first = new ArrayList<>(words);
     String last = first.isEmpty() ? "" : first.removeLast();

@@ -5,19 +5,25 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 import java.io.IOException;
 import java.util.List;
 
-/** How a group of one kind gets the state at which its new history begins. */
+/**
+ * Builds the state from which a group restarts after a recovery from quorum loss. Each kind of
+ * group has an implementation.
+ */
 interface FirstState {
 
-  /** What the operator must know before confirming, as whole sentences. */
+  /** Returns the warnings that the operator must see before confirming, as complete sentences. */
   List<String> notes();
 
-  /** Of all counters that the state continues. */
+  /** Returns the highest value of any counter in the state, such as a revision or an epoch. */
   long highestNumber();
 
   /**
-   * Builds the state, once.
+   * Builds the state. May be called only once.
    *
-   * @param empty may be filled and returned; otherwise the engine of a replay is returned
+   * @param origin the position at which the new log begins
+   * @param founders the node ids of the new voters
+   * @param empty an empty engine that this method may fill
+   * @return either {@code empty}, or the engine into which the old log was replayed
    */
   KvEngine build(AppliedPosition origin, List<Integer> founders, KvEngine empty) throws IOException;
 }

@@ -9,16 +9,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Corrects a {@code meta} that serves, but was founded again without its data. Its first leader
- * took the layout from a node's file, which lacks the moves that were copying. The groups still
- * wait for those, and refuse all later ones.
+ * Repairs a metadata group ({@code meta}) that is available, but was bootstrapped again without its
+ * data. Its first leader took the cluster state from a node's cached copy, which lacks the moves
+ * (slot migrations) that were still copying. The groups still wait for those moves, and reject all
+ * later ones.
  */
 final class ForgottenMoves implements RecoveryPlan {
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final int MAX_LOOKS = 10;
   private static final int MAX_PASSES = 1_500;
 
-  /** The groups' reports, and the state that {@code meta} had both before and after them. */
+  /**
+   * The correction derived from the groups' reports, and the metadata state whose table and moves
+   * were unchanged while the reports were collected.
+   */
   private record Look(ClusterState state, TableCorrection.Result corrected) {
     boolean isWrong() {
       return corrected.forgotten() > 0
@@ -35,7 +39,10 @@ final class ForgottenMoves implements RecoveryPlan {
     this.first = first;
   }
 
-  /** Empty if {@code meta} and the groups agree, or if that cannot be told now. */
+  /**
+   * Returns a repair plan, or empty if the metadata and the groups agree or cannot currently be
+   * compared.
+   */
   static Optional<RecoveryPlan> find(RecoveryPorts ports) throws IOException {
     for (int i = 0; i < MAX_LOOKS; i++) {
       Optional<Look> look = look(ports);
@@ -47,7 +54,10 @@ final class ForgottenMoves implements RecoveryPlan {
     return Optional.empty();
   }
 
-  /** Empty while a group has no leader, or moves are under way. */
+  /**
+   * Compares the metadata with the groups. Returns empty if a group has no leader, or a move
+   * progressed during the comparison.
+   */
   private static Optional<Look> look(RecoveryPorts ports) throws IOException {
     ClusterState state = ports.readMeta();
     ClusterSurvey survey = ClusterSurvey.take(ports, List.of());
@@ -68,7 +78,8 @@ final class ForgottenMoves implements RecoveryPlan {
     for (SlotClaims group : claims) {
       epoch = Math.max(epoch, group.report().getEpoch());
     }
-    // A client may have seen a table of the lost meta that no group has.
+    // Skip many epochs, because a client may have seen a newer slot table from the lost metadata
+    // group than any group has.
     return Optional.of(new Look(state, TableCorrection.of(state, claims, epoch + (1 << 20))));
   }
 
@@ -80,7 +91,10 @@ final class ForgottenMoves implements RecoveryPlan {
         "No replica is stopped, and no write is lost.");
   }
 
-  /** A source has one record at a time, so it may take several passes. */
+  /**
+   * Applies corrections until none is needed. Several passes may be required, because the metadata
+   * holds only one move record per source group.
+   */
   @Override
   public List<String> carryOut() throws IOException {
     Optional<Look> look = Optional.of(first);

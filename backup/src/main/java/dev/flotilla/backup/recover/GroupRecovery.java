@@ -20,9 +20,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the recovery of a group.
+ * Plans the recovery of a Raft group that has permanently lost its quorum. The plan replays the
+ * newest surviving log, and bootstraps the group again from the resulting state. The metadata group
+ * ({@code meta}) must be available, or be recovered first.
  *
- * @param archive null = none is used
+ * @param archive the backup archive as an additional source of logs, or null to use none
  */
 public record GroupRecovery(
     RecoveryPorts ports,
@@ -31,10 +33,10 @@ public record GroupRecovery(
     ProgressMeter progress) {
 
   /**
-   * Reads and replays what is left, and changes nothing.
+   * Reads and replays the surviving data, without changing the cluster.
    *
-   * @throws RecoveryRefused if the group has not lost its majority, or more would be lost than the
-   *     request accepts
+   * @throws RecoveryRefused if the group has not lost its majority, or more data would be lost than
+   *     the request accepts
    */
   public RecoveryPlan plan(RecoveryRequest request) throws IOException {
     ClusterSurvey survey = ClusterSurvey.take(ports, request.lost());
@@ -81,9 +83,13 @@ public record GroupRecovery(
     }
   }
 
-  /** Whether this is the repeat of a run that was interrupted after its last change. */
+  /**
+   * Returns whether an earlier run completed the recovery, and was interrupted only after its last
+   * change.
+   */
   private static boolean isRecovered(
       ClusterSurvey survey, GroupSpec group, GroupStanding standing, RecoveryRequest request) {
+    // A recovered log starts at a very high index, which is derived from the clock.
     boolean hasNewHistory =
         survey.replicas(group.getId()).values().stream()
             .anyMatch(replica -> replica.getFirstIndex() > Integer.MAX_VALUE);
@@ -112,7 +118,7 @@ public record GroupRecovery(
     }
   }
 
-  /** What the loss of the nodes means for the other groups. */
+  /** Describes how the loss of the nodes affects the other groups. */
   private static List<String> otherGroups(ClusterSurvey survey, GroupSpec recovered) {
     List<String> lost = new ArrayList<>();
     List<String> reduced = new ArrayList<>();
@@ -136,7 +142,10 @@ public record GroupRecovery(
     return lines;
   }
 
-  /** The group's own voters that are left, and as many other nodes as it has lost. */
+  /**
+   * Chooses the recovered group's voters: the nodes that the operator named, or else the surviving
+   * voters plus a replacement for each lost one.
+   */
   private static List<Integer> founders(
       ClusterSurvey survey, GroupStanding standing, List<String> named, long bytes) {
     SortedSet<Integer> founders = new TreeSet<>();
@@ -172,7 +181,7 @@ public record GroupRecovery(
     private final Remains remains;
     private final RecoveryRequest request;
 
-    /** The newest first. */
+    /** The surviving logs, newest first. */
     private final List<LogSource> logs;
 
     private final long stateMillis;
@@ -253,7 +262,7 @@ public record GroupRecovery(
                 .formatted(survey.names(removed)));
       }
       if (survey.state().level() < Levels.V0_3) {
-        // Finalizing first is impossible, because it needs every member.
+        // The upgrade cannot be finalized first, because finalizing needs every member.
         description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
       description.addAll(otherGroups(survey, group));

@@ -15,14 +15,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a group can still elect a leader, by the newest membership that is known of it.
+ * Describes whether a Raft group can still elect a leader, according to its newest known
+ * membership.
  *
- * @param voters of both halves of a joint membership
- * @param size how many voters it has, or is about to have
- * @param leader a node that leads it now
- * @param hasQuorum whether enough voters answer, with the replicas that the group has registered
- * @param hasEveryWrite whether those that answer are known to have all that was committed
- * @param unexplained the voters that neither answer nor are given up
+ * @param voters the voters, including both configurations during joint consensus
+ * @param size the number of voters once any membership change completes
+ * @param leader the node that currently leads the group, if any
+ * @param hasQuorum whether enough voters respond and still have the replicas that the group has
+ *     registered
+ * @param hasEveryWrite whether the responding voters are known to have every committed entry
+ *     between them
+ * @param unexplained the voters that neither respond nor have been declared lost
  */
 record GroupStanding(
     String name,
@@ -59,7 +62,8 @@ record GroupStanding(
             ? !voters.isEmpty() && voters.stream().allMatch(votes)
             : isMajority(voters, MemberStatus::getLeaving, hasLog.and(votes))
                 && isMajority(voters, MemberStatus::getArriving, hasLog.and(votes));
-    // Every majority includes one of a half. That also holds for the one that changes the voters.
+    // Any half of the voters intersects every majority, including one that committed a membership
+    // change.
     boolean hasEveryWrite =
         newest.getMembershipSettled() && 2 * voters.stream().filter(votes).count() >= voters.size();
     List<Integer> nodes = voters.stream().map(MemberStatus::getNode).toList();
@@ -95,7 +99,11 @@ record GroupStanding(
         .orElse(inMeta.build());
   }
 
-  /** A node on an empty disk answers, but has forgotten what it acknowledged (H50). */
+  /**
+   * Returns whether the replica counts as the registered voter. A node restarted on an empty disk
+   * responds, but has lost what it acknowledged, and has a different incarnation (random replica
+   * id). See H50 in docs/internals/hazards.md.
+   */
   private static boolean votes(MemberStatus voter, @Nullable ReplicaStatus replica) {
     return replica != null
         && replica.getRole() != Role.ROLE_FAILED
@@ -109,7 +117,7 @@ record GroupStanding(
     return half.stream().filter(votes).count() > half.size() / 2;
   }
 
-  /** Refuses unless the majority is lost for good. */
+  /** Refuses the recovery unless the majority is permanently lost. */
   void requireLost(ClusterSurvey survey) {
     if (leader.isPresent()) {
       throw new RecoveryRefused(

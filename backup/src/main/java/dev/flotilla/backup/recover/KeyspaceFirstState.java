@@ -9,9 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a group of the kind {@code mvcc} other than {@code meta}.
+ * Builds the state from which a keyspace (an MVCC group that serves etcd's API) restarts after a
+ * recovery from quorum loss. Not used for the metadata group.
  *
- * @param own its newest log; null if none is left
+ * @param own the replay of the group's newest log, or null if no log survives
  */
 record KeyspaceFirstState(@Nullable Replay own) implements FirstState {
 

@@ -21,12 +21,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a group of the kind {@code kv}: the slots that {@code meta} gives it, because its
- * own log may have missed a move. Slots that its log lacks come from the source of a committed
- * move, which deletes them only after the target has served them.
+ * Builds the state from which a sharded group restarts after a recovery from quorum loss. The state
+ * has the slots that the metadata group assigns to it, because the surviving log may have missed a
+ * move (slot migration). Slots that the log lacks are copied from the source of a committed move,
+ * which deletes them only after the destination has served them.
  *
- * <p>Locks, decisions and fences stay. The other groups go on, so only the resolvers can tell how
- * those transactions end.
+ * <p>All two-phase commit records are kept: locks, decisions, and the fences that reject late
+ * steps. The other groups keep running, so only normal lock resolution can determine the outcome of
+ * those transactions.
  */
 final class KvFirstState implements FirstState {
   private static final int MAX_RANGES_NAMED = 100;
@@ -44,7 +46,7 @@ final class KvFirstState implements FirstState {
   private final List<KvCopy> copies = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
 
-  /** The slots without a source so far. */
+  /** The slots for which no copy has been found yet. */
   private final BitSet missing = new BitSet();
 
   private KvFirstState(
@@ -57,8 +59,10 @@ final class KvFirstState implements FirstState {
   }
 
   /**
-   * @param own the group's newest log; null if none is left
-   * @throws RecoveryRefused if slots are gone, and the operator has not accepted that
+   * Finds a copy of each of the group's slots.
+   *
+   * @param own the replay of the group's newest log, or null if no log survives
+   * @throws RecoveryRefused if slots are lost, and the operator has not accepted that
    */
   static KvFirstState of(
       ClusterSurvey survey,
@@ -86,7 +90,7 @@ final class KvFirstState implements FirstState {
     return first;
   }
 
-  /** Returns how many of the missing slots the copy supplies. */
+  /** Uses the copy for the offered slots that are still missing, and returns their number. */
   private int take(KvCopy copy, BitSet offered) {
     offered.and(missing);
     offered.stream().forEach(slot -> sources[slot] = copy);
@@ -95,7 +99,10 @@ final class KvFirstState implements FirstState {
     return offered.cardinality();
   }
 
-  /** A source that was recovered itself has dropped the slots, but its kept copies have them. */
+  /**
+   * Takes missing slots from the source group of a move. A source that was itself recovered has
+   * dropped the slots, but the replica copies kept by that recovery still have them.
+   */
   private void borrow(Move move, Remains remains) throws IOException {
     GroupSpec source = state.specs().get(move.getSource());
     BitSet wanted = new BitSet();
@@ -138,7 +145,7 @@ final class KvFirstState implements FirstState {
     return slots == 1 ? "1 slot" : slots + " slots";
   }
 
-  /** As in {@code 3, 7-9}. */
+  /** Formats slots in the form {@code 3, 7-9}. */
   private static String rangesOf(BitSet slots) {
     List<String> ranges = new ArrayList<>();
     for (int from = slots.nextSetBit(0); from >= 0; ) {
@@ -171,7 +178,8 @@ final class KvFirstState implements FirstState {
             .findFirst()
             .orElseGet(() -> KvSettings.of(state.settings()))
             .withValuesOf(state.wantedValueLimit());
-    // The id of a move is a revision of meta. So all steps of earlier moves are now past.
+    // A move's id is a revision of the metadata group, so passing the current revision makes all
+    // steps of earlier moves stale.
     KvRestore restore =
         new KvRestore(
             origin,

@@ -10,27 +10,33 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** A state of one group and the entries after it: a survivor's, or the archive's. */
+/**
+ * A checkpoint of one group and the log entries after it, from which the group can be recovered.
+ * The source is a surviving replica or the backup archive.
+ */
 public interface LogSource {
 
-  /** As in "the replica on n1". */
+  /** Returns a phrase for messages, such as "the replica on n1". */
   String description();
 
-  /** The last entry that is known to be committed. */
+  /** Returns the position of the last entry that is known to be committed. */
   LogPosition committed();
 
   LogPosition end();
 
-  /** The term of an entry after {@link #committed}; 0 if the log ends before it. */
+  /**
+   * Returns the term of an entry after {@link #committed}, or 0 if the log ends before that entry.
+   */
   long termAt(long index);
 
-  /** Applies the whole log. The workspace holds one open replay of each group at most. */
+  /** Applies the whole log. The workspace can hold at most one open replay per group. */
   Replay replay(GroupSpec group, Workspace workspace, ProgressMeter progress) throws IOException;
 
   /**
-   * The newest log by term and index, as in an election. Without a majority that is not enough: a
-   * deposed leader's log may end in a later term than a committed entry that it lacks (the Raft
-   * paper's figure 8). So only the logs count that have all that is known to be committed.
+   * Returns the most up-to-date log by term and index, as in an election. Without a majority that
+   * rule is not enough: a deposed leader's log may end in a later term than a committed entry that
+   * it lacks (figure 8 of the Raft paper). So only logs that contain every entry known to be
+   * committed are considered.
    */
   static <S extends LogSource> Optional<S> newest(List<S> sources) {
     LogPosition committed =

@@ -10,14 +10,14 @@ import dev.flotilla.proto.control.v1.NodeState;
 import java.util.Collection;
 import java.util.Objects;
 
-/** What a recovery writes to {@code meta}. */
+/** Builds the changes that a recovery from quorum loss writes to the metadata group. */
 final class MetaChanges {
   private MetaChanges() {}
 
   /**
-   * Removes the lost nodes, and ends what was under way with the group's old members. Its moves
-   * that are not decided are aborted: the old group may have sealed one, which a driver could still
-   * commit.
+   * Returns a change that removes the lost nodes, and cancels the operations in progress on the
+   * group's old members. The group's undecided moves (slot migrations) are aborted, because the old
+   * group may have finished copying one, which the control loop could still commit.
    */
   static StateChange fence(ClusterState state, int group, Collection<Integer> lost) {
     StateChange change = new StateChange(state).requireUnchanged(StateKeys.SLOTS);
@@ -39,7 +39,10 @@ final class MetaChanges {
     return change;
   }
 
-  /** Stores a corrected table and its moves, unless a move has made progress in {@code meta}. */
+  /**
+   * Returns a change that stores a corrected slot table and its moves, on the condition that no
+   * move record has been written since {@code state}.
+   */
   static StateChange correct(ClusterState state, TableCorrection.Result corrected) {
     StateChange change =
         new StateChange(state).requireNoWrites(StateKeys.MOVES).put(corrected.table());

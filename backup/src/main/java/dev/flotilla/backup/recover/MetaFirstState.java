@@ -37,8 +37,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of {@code meta}: its newest log, with the newest layout that a node or that log has,
- * and with the table corrected from the groups.
+ * Builds the state from which the metadata group ({@code meta}) restarts after a recovery from
+ * quorum loss. The state is that of the newest surviving log, with the newest layout (nodes, groups
+ * and slot table) found in that log or on any node. The slot table is corrected from the sharded
+ * groups' reports.
  */
 final class MetaFirstState implements FirstState {
   private static final ByteString LAYOUT = ByteString.copyFromUtf8(StateKeys.PREFIX);
@@ -63,7 +65,10 @@ final class MetaFirstState implements FirstState {
   }
 
   /**
-   * @param own its newest log; null if none is left
+   * Collects the inputs of the state.
+   *
+   * @param own the replay of the group's newest log, or null if no log survives
+   * @param acceptOpen whether the cluster may restart without its users and roles
    */
   static MetaFirstState of(
       RecoveryPorts ports,
@@ -82,7 +87,7 @@ final class MetaFirstState implements FirstState {
     return new MetaFirstState(survey, meta, own, claims(ports, survey, remains));
   }
 
-  /** The groups that can have slots. */
+  /** Returns the groups that can own slots. */
   static List<GroupSpec> shardedGroups(ClusterState state) {
     return state.specs().values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)
@@ -92,7 +97,10 @@ final class MetaFirstState implements FirstState {
         .toList();
   }
 
-  /** A group that is only down would come back with other slots than it is given here. */
+  /**
+   * Collects each sharded group's slot ownership. A group without a leader must be permanently
+   * lost, because a group that is only down could return with slots other than those assigned here.
+   */
   private static List<SlotClaims> claims(RecoveryPorts ports, ClusterSurvey survey, Remains remains)
       throws IOException {
     List<SlotClaims> claims = new ArrayList<>();
@@ -108,7 +116,7 @@ final class MetaFirstState implements FirstState {
       }
     }
     for (GroupSpec group : lost) {
-      // A single lost group has whatever the others do not have, so it need not be read.
+      // A single lost group owns all slots that the others do not, so its log need not be read.
       List<LogSource> logs = lost.size() == 1 ? List.of() : remains.logs(group.getId());
       SlotReport report =
           logs.isEmpty()
@@ -137,7 +145,10 @@ final class MetaFirstState implements FirstState {
     return ClusterState.of(new MetaCopy(revision, MetaCopy.of(pages.response()).entries()));
   }
 
-  /** The end of a deposed leader's log may have a higher revision, and still be another history. */
+  /**
+   * Returns whether the replayed state is a successor of the state that the nodes have seen. A
+   * higher revision is not enough, because the tail of a deposed leader's log may have diverged.
+   */
   private static boolean continues(ClusterState logged, ClusterState seen) {
     return logged.revision() > seen.revision()
         && seen.copy().entries().entrySet().stream()
@@ -165,7 +176,10 @@ final class MetaFirstState implements FirstState {
     return notes;
   }
 
-  /** The decisions at the end of the log may not be committed, so the nodes' state counts. */
+  /**
+   * Corrects the slot table that the nodes have seen. The replayed table is not used, because the
+   * migration decisions at the end of the log may be uncommitted.
+   */
   private TableCorrection.Result corrected(long epoch) {
     return TableCorrection.of(survey.state(), claims, epoch);
   }
@@ -180,7 +194,10 @@ final class MetaFirstState implements FirstState {
     return own == null ? highest : Math.max(highest, MvccRestore.highestNumber(own.engine()));
   }
 
-  /** Every key is written at the floor, so no change that was decided on an older state passes. */
+  /**
+   * Builds the state. Every layout key is rewritten at the new, higher revision, so that any
+   * conditional change based on an older state fails.
+   */
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> founders, KvEngine empty)
       throws IOException {
@@ -202,14 +219,15 @@ final class MetaFirstState implements FirstState {
       deleteOldRecords(own);
       engine = own.engine();
     }
-    // A running balancer takes rules only from a newer write than it has seen.
+    // Rewrite the access rules, because a running balancer accepts them only at a newer revision
+    // than it has seen.
     keys.put(
         StateKeys.ACCESS, MvccRestore.valueOf(engine, StateKeys.ACCESS).orElse(ByteString.EMPTY));
     MvccRestore.rebase(engine, origin, keys);
     return engine;
   }
 
-  /** The record of backups names positions of the old history. */
+  /** Deletes the old layout, and the backup record, which refers to positions in the old log. */
   private static void deleteOldRecords(Replay meta) throws IOException {
     TxnRequest.Builder txn = new MetaTransaction().delete(BackupRecords.KEY).toProto().toBuilder();
     txn.addSuccessBuilder()

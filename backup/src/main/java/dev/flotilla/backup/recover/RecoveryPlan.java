@@ -3,18 +3,24 @@ package dev.flotilla.backup.recover;
 import java.io.IOException;
 import java.util.List;
 
-/** What a recovery would do. Making the plan has changed nothing. */
+/**
+ * A proposed recovery from quorum loss, for the operator to confirm. Creating a plan does not
+ * change the cluster.
+ */
 public interface RecoveryPlan extends AutoCloseable {
 
-  /** What happens and what may be lost, as whole sentences. */
+  /** Describes the planned changes and the possible data loss, in complete sentences. */
   List<String> describe();
 
-  /** Whether an earlier run has done it all. */
+  /** Returns whether an earlier run has already completed the recovery. */
   default boolean isDone() {
     return false;
   }
 
-  /** Returns what has happened and what is left to do, as whole sentences. Call it once. */
+  /**
+   * Executes the plan, and returns sentences that describe the result and the remaining work. May
+   * be called only once.
+   */
   List<String> carryOut() throws IOException;
 
   @Override

@@ -15,15 +15,21 @@ import java.time.Duration;
 import java.util.SortedMap;
 
 /**
- * The cluster and the time, as a recovery uses them. Calls block, each for a limited time. Nodes
- * are named by their gRPC addresses, and {@code recovery.proto} describes their calls.
+ * The remote calls and the clock that a recovery from quorum loss uses. Every call blocks, with a
+ * timeout. Nodes are identified by their gRPC addresses, and {@code recovery.proto} describes their
+ * calls.
  */
 public interface RecoveryPorts {
 
-  /** Where to look for nodes first, by id. These addresses go before those in {@code meta}. */
+  /**
+   * Returns the addresses at which discovery starts, by node id. These addresses override the ones
+   * in the cluster's metadata.
+   */
   SortedMap<Integer, String> addresses();
 
-  /** Asks all at once, and returns the answers of this cluster's nodes. */
+  /**
+   * Queries the nodes concurrently, and returns the responses of those that belong to this cluster.
+   */
   SortedMap<Integer, NodeStatus> statuses(SortedMap<Integer, String> addresses);
 
   Inspection inspect(String address) throws IOException;
@@ -36,22 +42,32 @@ public interface RecoveryPorts {
 
   void drop(String address, String folder) throws IOException;
 
-  /** Returns the copy that the node keeps. */
+  /**
+   * Stops and deletes a replica, and returns the permanent copy that the node keeps.
+   *
+   * @param read an earlier copy; the node refuses if its log no longer ends at the same position
+   */
   ReplicaCopy stop(String address, ReplicaCopy read) throws IOException;
 
-  /** For giving the new state to a founder. */
+  /**
+   * Returns a client that sends the seed (the recovered group's initial state) to one of the new
+   * voters.
+   */
   SeedNode seedNode(String name, String address);
 
-  /** Reads linearizably. */
+  /** Reads the cluster state from the metadata group, linearizably. */
   ClusterState readMeta() throws IOException;
 
-  /** The record of backups in {@code meta}. */
+  /** Reads the backup leases and progress that the metadata group stores. */
   BackupRecord readBackupRecord() throws IOException;
 
-  /** Returns false if a record has changed, and nothing was written. */
+  /**
+   * Commits a change to the metadata group. Returns false, without writing, if a record was
+   * modified concurrently.
+   */
   boolean commit(StateChange change) throws IOException;
 
-  /** Since 1970. */
+  /** Returns the time in microseconds since 1970. */
   long nowMicros();
 
   void pause(Duration time) throws IOException;

@@ -1,6 +1,9 @@
 package dev.flotilla.backup.recover;
 
-/** A recovery does not go on. The message and the advice are whole sentences. */
+/**
+ * Thrown when a recovery from quorum loss cannot proceed. The message and the advice are complete
+ * sentences for the operator.
+ */
 public final class RecoveryRefused extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -3,13 +3,15 @@ package dev.flotilla.backup.recover;
 import java.util.List;
 
 /**
- * What an operator asks for. Groups and nodes are given by name.
+ * An operator's request to recover a group that has lost its quorum. Groups and nodes are given by
+ * name.
  *
- * @param lost the nodes that stay off for good
- * @param founders the voters of the recovered group; empty to have them chosen
- * @param acceptEmpty whether slots, or a keyspace, of which no copy is left may start empty
- * @param acceptOpen whether {@code meta} may start without its users and roles
- * @param minFloor the least number at which the counters continue; 0 = the clock decides
+ * @param lost the nodes that are permanently lost
+ * @param founders the voters of the recovered group, or empty to choose them automatically
+ * @param acceptEmpty whether slots or an etcd keyspace with no surviving copy may start empty
+ * @param acceptOpen whether the metadata group may start without its users and roles
+ * @param minFloor the minimum value at which log indexes and revisions resume, or 0 to derive it
+ *     from the clock
  */
 public record RecoveryRequest(
     String group,

@@ -28,7 +28,11 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The steps of a recovery that change the cluster. The package text has their order. */
+/**
+ * Executes the steps of a recovery from quorum loss that change the cluster. Sends a seed (the
+ * group's initial state) to the new voters, fences the old members in the metadata group ({@code
+ * meta}), stops the surviving replicas, and bootstraps the group from the seed.
+ */
 record Refounding(
     RecoveryPorts ports,
     ClusterSurvey survey,
@@ -42,9 +46,10 @@ record Refounding(
   private static final int MAX_LOOKS_FOR_LEADER = 1_200;
 
   /**
-   * Where the new history begins.
+   * Returns the position at which the new log begins, above every known counter and term.
    *
    * @param stateMillis the time of the replayed state
+   * @param minFloor a lower bound for the index
    */
   AppliedPosition origin(FirstState state, List<LogSource> logs, long stateMillis, long minFloor) {
     Members recorded = membersIn(survey.state());
@@ -69,8 +74,10 @@ record Refounding(
   }
 
   /**
-   * @param replicas the survivors' copies that the state was chosen from, by node
-   * @return where the survivors keep their replicas
+   * Runs all steps.
+   *
+   * @param replicas the survivors' copies that the state was chosen from, by node id
+   * @return the directories in which the survivors keep their old replicas
    */
   List<String> run(
       FirstState state, AppliedPosition origin, String source, Map<Integer, ReplicaCopy> replicas)
@@ -89,7 +96,7 @@ record Refounding(
         fence();
       }
     } catch (IOException | RecoveryRefused e) {
-      // There may be no repeat, and the seed is as large as the group.
+      // Discard the seed, which is as large as the group, because the command may never be retried.
       DiskFiles.closeAfter(e, () -> seeded.discard(files.seed()));
       throw e;
     }
@@ -130,7 +137,10 @@ record Refounding(
     return SeedFiles.of(seed, workspace.disk(), folder);
   }
 
-  /** The operator may have thought for long, and the state may be large. */
+  /**
+   * Checks again that the quorum is lost, because the confirmation and the state transfer may have
+   * taken a long time.
+   */
   private void requireStillLost() throws IOException {
     ClusterSurvey now = survey.askAgain(ports);
     GroupStanding.of(now, group.getId()).requireLost(now);
@@ -156,7 +166,10 @@ record Refounding(
     throw new RecoveryRefused("meta changes too often. No replica was stopped.", REPEAT);
   }
 
-  /** A founder refuses while it opens an empty replica in place of the stopped one. */
+  /**
+   * Bootstraps the group, with retries: a node rejects the call while it opens an empty replica in
+   * place of the stopped one.
+   */
   private void found(Founders seeded, Seed seed) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -179,12 +192,16 @@ record Refounding(
         .equals(founders);
   }
 
-  /** Also waits until {@code meta} has the new members, because clients find them there. */
+  /**
+   * Waits until the group has a leader, and the metadata group lists the new members, because
+   * clients look them up there.
+   */
   private void awaitLeader(AppliedPosition origin) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
     founders.forEach(node -> addresses.put(node, survey.address(node)));
     for (int look = 0; look < MAX_LOOKS_FOR_LEADER; look++) {
-      // Until the members are registered, every election needs all of them.
+      // Until the members' incarnations (random replica ids) are registered, every election needs
+      // all members.
       boolean serves =
           new NodeReports(ports.statuses(addresses))
               .leaderOf(group.getId())

@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds and replays what is left of groups. Closing it ends the replays and temporary copies. */
+/**
+ * Finds and replays the logs from which groups can be recovered: surviving replicas, copies kept by
+ * earlier recoveries, and the backup archive. Closing this object closes the replays and deletes
+ * the temporary copies on the nodes.
+ */
 final class Remains implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Remains.class);
 
@@ -27,7 +31,7 @@ final class Remains implements AutoCloseable {
   private final Workspace workspace;
   private final ProgressMeter progress;
 
-  /** By group, then by node. */
+  /** The temporary replica copies, by group id and then by node id. */
   private final SortedMap<Integer, SortedMap<Integer, ReplicaCopy>> copies = new TreeMap<>();
 
   private final SortedMap<Integer, Replay> replays = new TreeMap<>();
@@ -46,8 +50,8 @@ final class Remains implements AutoCloseable {
   }
 
   /**
-   * Copies of the group's replicas that have heard of it, by node. Of a group that serves, only the
-   * leader's state is copied.
+   * Copies the group's initialized replicas, once, and returns the copies by node id. If the group
+   * has a leader, only the leader's state is copied.
    */
   SortedMap<Integer, ReplicaCopy> replicas(int group) throws IOException {
     SortedMap<Integer, ReplicaCopy> made = copies.get(group);
@@ -67,7 +71,7 @@ final class Remains implements AutoCloseable {
     return made;
   }
 
-  /** Every log of the group that has an entry, the newest first. */
+  /** Returns the group's non-empty logs, newest first. */
   List<LogSource> logs(int group) throws IOException {
     List<LogSource> left = new ArrayList<>();
     replicas(group)
@@ -97,8 +101,8 @@ final class Remains implements AutoCloseable {
   }
 
   /**
-   * Replays the first of {@link #logs}. A group's time never goes back along its log, so a survivor
-   * with a shorter log and a later time is of another history than the archive.
+   * Replays the first of {@link #logs}. Timestamps never decrease along a log, so the archive is
+   * rejected as diverged if a survivor has a shorter log but a later timestamp.
    */
   Replay replayNewest(GroupSpec group, List<LogSource> logs) throws IOException {
     if (archive == null
@@ -121,7 +125,7 @@ final class Remains implements AutoCloseable {
     return archived;
   }
 
-  /** Closes the group's earlier replay. */
+  /** Replays a log, after closing any earlier replay of the same group. */
   Replay replay(GroupSpec group, LogSource log) throws IOException {
     Optional.ofNullable(replays.remove(group.getId())).ifPresent(Replay::close);
     Replay replay = log.replay(group, workspace, progress);

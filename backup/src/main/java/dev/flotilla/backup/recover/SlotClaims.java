@@ -6,9 +6,13 @@ import dev.flotilla.proto.kv.v1.SlotReport;
 import java.util.BitSet;
 
 /**
- * What one group of the kind {@code kv} says about its slots. Nobody changes the sets.
+ * A sharded group's report of its slots and of its moves (slot migrations). The bit sets must not
+ * be modified.
  *
- * @param serves whether the group has a leader. Otherwise the report is of a copy that may lag
+ * @param serves whether the group has a leader. If not, the report comes from a copy that may be
+ *     stale
+ * @param frozen the slots that an outgoing move has frozen for the handover
+ * @param arriving the slots of an incoming move
  */
 record SlotClaims(
     int group, boolean serves, SlotReport report, BitSet owned, BitSet frozen, BitSet arriving) {
@@ -30,7 +34,7 @@ record SlotClaims(
     return slots;
   }
 
-  /** Whether the group waits for a step of this move. */
+  /** Returns whether the move is unfinished, so that the group is waiting for its next step. */
   static boolean isOpen(MoveSide side) {
     return side.getSlotsCount() > 0;
   }

@@ -17,7 +17,10 @@ import dev.flotilla.raft.replica.ReplicaCopies;
 import java.io.IOException;
 import java.util.List;
 
-/** A node's copy of its replica. */
+/**
+ * A {@link LogSource} that downloads a surviving node's copy of its replica, for a recovery from
+ * quorum loss.
+ */
 public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     implements LogSource {
   private static final String DOWNLOAD = "download";
@@ -62,7 +65,8 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     Replay replay = new Replay(workspace, group.getId(), group.getName(), group.getKind());
     try {
       install(replay, workspace, progress);
-      // An entry that is not known to be committed may have been acknowledged.
+      // Apply the whole log, because even an entry that is not known to be committed may have been
+      // acknowledged.
       long last = end().getIndex();
       for (CopyFile file : filesIn(ReplicaCopies.LOG)) {
         ByteString.Output content = ByteString.newOutput();

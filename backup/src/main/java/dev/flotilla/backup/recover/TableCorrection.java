@@ -25,26 +25,30 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Corrects the slot table and the moves of a {@code meta} that has forgotten something, from what
- * the groups say. Afterwards every move that a group waits for has a decided record, so the driver
- * finishes it.
+ * Reconciles the slot table and the move records with the groups' reports, after the metadata group
+ * has lost writes. In a move (slot migration) the source freezes the slots and the target becomes
+ * ready; after the commit, the source releases the slots and the target activates them. A group is
+ * <i>serving</i> if it has a leader, and <i>lost</i> if it has no majority. Every move that a group
+ * waits for gets a decided record, so that the control loop finishes it:
  *
  * <ul>
- *   <li>A decision that a node has seen stands, because that node may still carry it out.
- *   <li>A move with an Activate or a Release is committed.
- *   <li>A frozen move whose target may be a group without a majority is committed too. That group
- *       may have served the slots, and only its own recovery raises their revisions. It then copies
- *       them from the source.
+ *   <li>A decision that a node has seen is kept, because that node may still execute it.
+ *   <li>A move whose slots were activated or released is committed.
+ *   <li>A frozen move whose target may be a lost group is committed too. That group may have served
+ *       the slots, and only its own recovery raises their revisions. That recovery copies the slots
+ *       from the source.
  *   <li>Any other move is aborted.
- *   <li>A slot that no serving group has belongs to a group without a majority.
+ *   <li>A slot that no serving group owns is assigned to a lost group.
  * </ul>
  */
 final class TableCorrection {
 
   /**
-   * @param moves by source
+   * The corrected slot table and move records.
+   *
+   * @param moves the move records, by source group
    * @param reassigned the slots whose owner has changed
-   * @param forgotten how many moves the groups wait for that had no record
+   * @param forgotten the number of unfinished moves that had no record
    */
   record Result(
       ClusterLayout table, SortedMap<Integer, Move> moves, BitSet reassigned, int forgotten) {}
@@ -56,7 +60,7 @@ final class TableCorrection {
   private final SortedMap<Integer, Move> recorded = new TreeMap<>();
   private final int[] owners = new int[Slots.COUNT];
 
-  /** Slots of which a serving group is the owner. */
+  /** The slots that have been assigned to a serving group. */
   private final BitSet settled = new BitSet();
 
   /** The moves that serving groups wait for, by id. */
@@ -72,15 +76,19 @@ final class TableCorrection {
   }
 
   /**
-   * @param known a state that {@code meta} has committed
-   * @param groups all groups that can have slots; with an empty report if nothing is left of one
-   * @param epoch of the corrected table, above all earlier ones
+   * Computes the correction.
+   *
+   * @param known a state that the metadata group has committed
+   * @param groups all groups that can own slots; a group without surviving data has an empty report
+   * @param epoch the corrected table's epoch, which must exceed all earlier ones
    */
   static Result of(ClusterState known, List<SlotClaims> groups, long epoch) {
     return new TableCorrection(known, groups, epoch).correct();
   }
 
-  /** The record of a group's outgoing move; aborted if it is still copying. */
+  /**
+   * Returns the record of a group's outgoing move, changed to aborted if the move is still copying.
+   */
   static Move decided(ClusterState state, int source) {
     Move move = state.moves().getOrDefault(source, Move.getDefaultInstance());
     return move.getPhase() == MOVE_PHASE_COPYING
@@ -97,7 +105,7 @@ final class TableCorrection {
           .filter(slot -> !group.frozen().get(slot))
           .forEach(slot -> settle(slot, group.group()));
     }
-    // The newest move of a slot says where it is.
+    // Process the newest move first, because it determines a slot's owner.
     serving.stream()
         .filter(group -> SlotClaims.isOpen(group.outgoing()))
         .sorted(Comparator.comparingLong((SlotClaims group) -> group.outgoing().getId()).reversed())
@@ -136,7 +144,10 @@ final class TableCorrection {
     return recorded.values().stream().filter(move -> move.getId() == id).findFirst();
   }
 
-  /** A record that was still copying is no decision: a later one may be lost. */
+  /**
+   * Returns whether the known state has the given decision for a move. A record that is still
+   * copying does not count as aborted, because a later decision may have been lost.
+   */
   private boolean wasDecided(long id, MovePhase phase) {
     return known.moves().values().stream()
         .anyMatch(move -> move.getId() == id && move.getPhase() == phase);
@@ -191,7 +202,10 @@ final class TableCorrection {
     return target.incoming().getId() == id && target.incoming().getPhase() == Phase.PHASE_READY;
   }
 
-  /** For a move whose source does not serve, or has not frozen the slots. */
+  /**
+   * Commits an incoming move if the target is ready, and the source has released the slots or the
+   * commit is recorded. Handles the moves whose source is lost or has not frozen the slots.
+   */
   private void commitIfReleased(SlotClaims target) {
     MoveSide side = target.incoming();
     long id = side.getId();
@@ -222,7 +236,10 @@ final class TableCorrection {
                 .build());
   }
 
-  /** Whether a copy has seen a move that the table has not. Otherwise the table knows better. */
+  /**
+   * Returns whether a lost group's copy has seen a move that the table lacks. If not, the table
+   * takes precedence.
+   */
   private boolean isAhead(SlotClaims copy) {
     return copy.report().getEpoch() > known.slots().epochOf(copy.group());
   }
@@ -257,7 +274,7 @@ final class TableCorrection {
                 "Start the nodes that are down, and repeat the command."));
   }
 
-  /** Where a slot has gone, if no serving group has it. */
+  /** Returns the lost group that most likely received a slot that no serving group owns. */
   private Optional<Integer> likelyLostOwnerOf(int slot, int from) {
     return lost.stream()
         .filter(it -> it.group() != from)
@@ -270,7 +287,8 @@ final class TableCorrection {
 
   private SortedMap<Integer, Move> moves() {
     SortedMap<Integer, Move> moves = new TreeMap<>(recorded);
-    // A record tells the recovery of the target where it can still find the slots.
+    // Record moves between lost groups, so that the target's recovery can find the slots on the
+    // source.
     for (SlotClaims source : lost) {
       MoveSide side = source.outgoing();
       int owner = SlotClaims.isOpen(side) ? owners[side.getSlots(0)] : source.group();
@@ -278,7 +296,7 @@ final class TableCorrection {
         moves.put(source.group(), record(side, source.group(), owner, MOVE_PHASE_COMMITTED));
       }
     }
-    // A source has one record. Its oldest move blocks the others, so that one gets it.
+    // Each source has only one record. Use it for the oldest move, which blocks the others.
     for (Move move : open.reversed().values()) {
       if (mayReplace(move.getSource(), move.getId())) {
         moves.put(move.getSource(), move);
@@ -292,7 +310,10 @@ final class TableCorrection {
     return last == null || last.getId() <= id || last.getPhase() != MOVE_PHASE_COMMITTED;
   }
 
-  /** Lists wait until each group is at the epoch that the table has for it. */
+  /**
+   * Builds the corrected table. Each group's epoch must be one that the group will reach, because
+   * key listings wait for it.
+   */
   private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();
     known.table().getGroupEpochsList().forEach(entry -> epochs.put(entry.getGroup(), entry));
@@ -300,7 +321,8 @@ final class TableCorrection {
       int id = group.group();
       long next = group.serves() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
       if (next != 0 && next != known.slots().epochOf(id)) {
-        // The index of a forgotten Freeze is unknown. Too high a one only makes watches start over.
+        // The log index at which an unrecorded move froze its slots is unknown. An overestimate
+        // only restarts watches.
         long frozenIndex =
             Math.max(known.slots().frozenIndex(id), group.report().getAppliedIndex());
         epochs.put(

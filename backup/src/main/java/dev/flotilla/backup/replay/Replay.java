@@ -20,19 +20,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's state machine, outside a node.
+ * Replays one group's checkpoint and log through its state machine, outside a node.
  *
- * <p>A node's own command that this release does not know ends the replay, as it stops a replica. A
- * client's unknown command is refused, as every replica refused it; otherwise any client could make
- * a backup unusable. The state hashes show whether that was so.
+ * <p>An internal command that this release does not know fails the replay, just as it stops a
+ * replica. An unknown client command is only rejected, as every replica rejected it; otherwise any
+ * client could make a backup unusable. Comparing state hashes confirms that the replicas did the
+ * same.
  */
 public final class Replay implements AutoCloseable {
-  /** Limits the changes that one apply holds in memory. */
+  /** Limits the changes that one call of the state machine holds in memory. */
   private static final int PAGE_BYTES = 1 << 20;
 
   private static final int PAGE_ENTRIES = 256;
 
-  /** The records of slots as they were when the slots last left the group. */
+  /** The slots that migrated to another group, and their records at the time they last left. */
   public record Departed(BitSet slots, KvCopy records) {}
 
   private final Workspace workspace;
@@ -53,14 +54,14 @@ public final class Replay implements AutoCloseable {
     this.name = name;
     this.kind = kind;
     engine = workspace.newEngine("replayed/" + group);
-    // Options only decide what a leader proposes.
+    // The options do not matter here, because they only affect what a leader proposes.
     machine =
         isKv()
             ? new KvStateMachine(engine, KvOptions.unassigned(), 0)
             : new MvccStateMachine(engine, MvccSettings.DEFAULT);
   }
 
-  /** Takes the state of a checkpoint, which is a folder of the workspace. Its files stay. */
+  /** Loads a checkpoint from a directory of the workspace, leaving its files in place. */
   public void install(String checkpoint) throws ReplayException {
     try {
       machine.install(checkpoint);
@@ -70,8 +71,8 @@ public final class Replay implements AutoCloseable {
   }
 
   /**
-   * From now on, saves the records of slots that leave the group. Logs that do not end at one
-   * instant may lack the arrival of those slots in the other group.
+   * Starts saving the records of slots that migrate to another group. If the groups' logs end at
+   * different instants, the destination's log may lack the arrival of those slots.
    */
   public void keepDepartedSlots() {
     keepsDeparted = isKv();
@@ -129,7 +130,7 @@ public final class Replay implements AutoCloseable {
     }
   }
 
-  /** Compares the state with that of a replica at the same position. */
+  /** Checks that the state hash equals the hash that a replica had at the same position. */
   public void requireHash(long expected) throws ReplayException {
     if (machine.stateHash() != expected) {
       throw new ReplayException(
@@ -183,12 +184,15 @@ public final class Replay implements AutoCloseable {
     return machine;
   }
 
-  /** After a write to it, the {@link #machine} must not be used any more. */
+  /**
+   * Returns the storage engine. After a direct write to the engine, {@link #machine} must no longer
+   * be used.
+   */
   public KvEngine engine() {
     return engine;
   }
 
-  /** See {@link #keepDepartedSlots}. */
+  /** Returns the slots saved since {@link #keepDepartedSlots} was called, if any. */
   public Optional<Departed> departed() {
     return Optional.ofNullable(departed)
         .map(saved -> new Departed((BitSet) departedSlots.clone(), new KvCopy(saved)));

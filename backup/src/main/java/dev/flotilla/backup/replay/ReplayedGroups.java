@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The groups of an archive, replayed up to one point. */
+/** The state machines of a backup's groups, replayed up to a restore point. */
 public final class ReplayedGroups implements AutoCloseable {
   private static final String DOWNLOAD = "download";
 
@@ -20,14 +20,16 @@ public final class ReplayedGroups implements AutoCloseable {
 
   private ReplayedGroups() {}
 
-  /** Replays all groups of the point, and compares every state hash that the archive has. */
+  /**
+   * Replays all groups of the point, and verifies every state hash that the archive has recorded.
+   */
   public static ReplayedGroups of(
       Archive archive, RestorePoint point, Workspace workspace, ProgressMeter progress)
       throws IOException {
     return of(archive, point, point.groups(), workspace, progress);
   }
 
-  /** The same for some of the point's groups. */
+  /** Replays and verifies only the {@code wanted} groups of the point. */
   public static ReplayedGroups of(
       Archive archive,
       RestorePoint point,
@@ -84,7 +86,7 @@ public final class ReplayedGroups implements AutoCloseable {
     }
   }
 
-  /** Ascending by id. */
+  /** Returns the replays in ascending order of group id. */
   public List<Replay> all() {
     return List.copyOf(groups.values());
   }

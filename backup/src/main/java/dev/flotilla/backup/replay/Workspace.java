@@ -10,9 +10,10 @@ import java.io.IOException;
 import java.util.function.Function;
 
 /**
- * Where states are replayed and built. Nothing in it needs to survive a crash.
+ * Scratch space in which restores and recoveries replay logs and build new states. Its contents
+ * need not survive a crash.
  *
- * @param engines opens a store in a folder of the disk
+ * @param engines opens a storage engine in a directory of the disk
  */
 public record Workspace(Disk disk, Function<String, KvEngine> engines) {
   public static Workspace inMemory(Disk disk) {
@@ -23,7 +24,7 @@ public record Workspace(Disk disk, Function<String, KvEngine> engines) {
     return new Workspace(disk, folder -> new RocksDbEngine(disk.root(), folder, resources));
   }
 
-  /** An empty store, in place of whatever the folder held. */
+  /** Opens an empty engine in a directory, deleting the directory's previous contents. */
   public KvEngine newEngine(String folder) throws IOException {
     return engines.apply(emptyFolder(folder));
   }

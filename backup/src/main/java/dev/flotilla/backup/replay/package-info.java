@@ -1,6 +1,7 @@
 /**
- * Replays checkpoints and logs through the real state machines, and compares the state hashes with
- * those that replicas had. It has no thread or clock, and works on any disk and engine.
+ * Offline log replay. Runs checkpoints and Raft logs through the real state machines, and compares
+ * the resulting state hashes with those recorded by the replicas. The package uses no threads or
+ * clocks, and works with any disk and storage engine.
  */
 @NullMarked
 package dev.flotilla.backup.replay;

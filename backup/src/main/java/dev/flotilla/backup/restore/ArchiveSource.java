@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One point of a backup target. */
+/**
+ * A {@link RestoreSource} that reads one restore point from a backup archive. The point is normally
+ * a cut: one log position per group, all taken at the same instant.
+ */
 public final class ArchiveSource implements RestoreSource {
   private static final String NO_CUT =
       "The end of the log is not one instant of all groups. A transaction over several groups may"
@@ -42,9 +45,12 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   /**
-   * Finds the point without reading its data.
+   * Selects the restore point without reading its data.
    *
-   * @param release closes the archive's target; runs when the source is closed, or if this fails
+   * @param release closes the archive's storage; runs when the source is closed, or if this method
+   *     fails
+   * @param generation the name of the cluster timeline to restore, or null to select it
+   *     automatically
    */
   public static ArchiveSource open(
       Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)
@@ -58,7 +64,10 @@ public final class ArchiveSource implements RestoreSource {
     }
   }
 
-  /** Moves on from the chosen cut to the time at which the deletion of a prefix began. */
+  /**
+   * Advances the restore point from the selected cut to the time at which the deletion of a key
+   * prefix began.
+   */
   public void rollForward(long millis, ByteString prefix) throws IOException {
     point = detour.rollForward(point, millis, prefix);
   }
@@ -119,7 +128,7 @@ public final class ArchiveSource implements RestoreSource {
     return Rebuild.of(replay(workspace, progress), founded, options, workspace, progress);
   }
 
-  /** Returns the groups at the point. Closing the source closes them. */
+  /** Replays the groups up to the restore point. Closing the source closes the replays. */
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     replayed = detour.read(point, way -> ReplayedGroups.of(archive, way, workspace, progress));
     return replayed.all();

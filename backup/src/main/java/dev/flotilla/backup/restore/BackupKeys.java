@@ -23,8 +23,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the sharded keys of replayed groups, without a cluster. Moves and transactions that were in
- * flight end as they do in a restore. Only the groups that take part in a move are copied.
+ * Reads the sharded keys of a replayed backup, without a cluster. Slot migrations and transactions
+ * that were in flight are resolved as in a restore. Only the groups that take part in a migration
+ * are copied.
  */
 public final class BackupKeys implements AutoCloseable {
   private static final int PAGE_BYTES = 256 << 10;
@@ -35,7 +36,9 @@ public final class BackupKeys implements AutoCloseable {
   private final KvCopy[] groupOfSlot = new KvCopy[Slots.COUNT];
 
   /**
-   * @param replayed the groups, which are changed, and must stay open while their keys are read
+   * Prepares the groups for reading.
+   *
+   * @param replayed the groups, which are modified, and must stay open while their keys are read
    */
   public BackupKeys(List<Replay> replayed, Workspace workspace, ProgressMeter progress)
       throws IOException {
@@ -91,7 +94,10 @@ public final class BackupKeys implements AutoCloseable {
     return new Cursor(range);
   }
 
-  /** Returns one part of a collection; empty if the collection has no such part. */
+  /**
+   * Returns one part (a sub-record, such as a B+tree page) of a collection, or an empty string if
+   * there is no such part.
+   */
   public ByteString part(ByteString key, DataRecord root, long number) {
     int slot = Slots.of(key);
     return groupOfSlot[slot].part(slot, root, number);
@@ -114,7 +120,7 @@ public final class BackupKeys implements AutoCloseable {
       this.range = range;
     }
 
-    /** Returns null at the end. */
+    /** Returns the next key, or null at the end. */
     public @Nullable Key next() {
       while (page.isEmpty() && (nextInSlot != null || slot + 1 < Slots.COUNT)) {
         KeyInterval rest = nextInSlot == null ? range : range.startingAt(nextInSlot);

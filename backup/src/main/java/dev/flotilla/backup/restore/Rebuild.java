@@ -33,9 +33,11 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * Builds the states of a new cluster from replayed groups. Slots go to their owners on the new
- * ring. Keyspaces are restored whole, by name; one that the backup lacks starts empty. Transactions
- * that had committed are completed, and all others are dropped.
+ * Builds the initial states of a new cluster from the replayed groups of a backup. Slots are
+ * redistributed to their owners in the new cluster. Keyspaces (the MVCC groups that serve etcd's
+ * API) are restored whole and matched by name; a keyspace that the backup lacks starts empty, and
+ * the metadata group ({@code meta}) is rebuilt. Committed transactions are completed, and all
+ * others are dropped.
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
@@ -46,16 +48,18 @@ public final class Rebuild {
     void addTo(KvBulkLoad load) throws IOException;
   }
 
-  /** Returns an engine with the keys of a new group of the kind {@code kv}. */
+  /** Creates an engine that contains the keys of a new sharded group. */
   private interface Filler {
     KvEngine fill(GroupLayout group, KvRestore restore) throws IOException;
   }
 
   /**
+   * The options of a restore.
+   *
    * @param stateMillis the time of the replayed state
-   * @param minFloor see {@link Floor}
-   * @param shiftTtl whether keys keep the time that they had left, instead of their deadline
-   * @param generation random, and not 0
+   * @param minFloor the minimum value at which log indexes and revisions resume; see {@link Floor}
+   * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
+   * @param generation the random, nonzero id of the new cluster's timeline
    */
   public record Options(
       long nowMicros, long stateMillis, long minFloor, boolean shiftTtl, long generation) {}
@@ -85,15 +89,18 @@ public final class Rebuild {
     this.workspace = workspace;
     this.progress = progress;
     slots = new SlotSources(old);
-    // Before any group is built, because one that keeps its files loses its decisions.
+    // Read the transaction decisions first, because building a group in place deletes them.
     decisions = CutDecisions.of(slots::of);
     origin = origin();
     settings = settings();
   }
 
   /**
-   * @param old are used up: their engines may become those of the new groups
-   * @param founded the state that the new cluster file founds
+   * Builds a cluster from replayed groups.
+   *
+   * @param old the replayed groups, which are consumed: their engines may be reused for the new
+   *     groups
+   * @param founded the initial cluster state that the new cluster file defines
    */
   public static RestoredCluster of(
       List<Replay> old,
@@ -141,7 +148,7 @@ public final class Rebuild {
     }
   }
 
-  /** Refuses a cluster file that has no place for one of the backup's keyspaces. */
+  /** Rejects a cluster file that lacks a group for one of the backup's keyspaces. */
   public static void requireKeyspaces(Collection<String> names, ClusterState founded)
       throws RestoreRefusedException {
     for (String name : names) {
@@ -171,7 +178,10 @@ public final class Rebuild {
     return Floor.origin(Math.max(floor, options.minFloor()), highestTerm);
   }
 
-  /** Lower limits than the old ones would hide stored keys. */
+  /**
+   * Returns the new settings with size limits at least as high as the old ones, because lower
+   * limits would make stored keys inaccessible.
+   */
   private KvSettings settings() {
     KvSettings merged = KvSettings.of(founded.settings());
     for (KvCopy group : slots.groups().values()) {
@@ -232,7 +242,11 @@ public final class Rebuild {
     return keyspace(GroupView.META).flatMap(meta -> MvccRestore.valueOf(meta.engine(), key));
   }
 
-  /** Nodes that know no transactions would misread their records and the answers in sessions. */
+  /**
+   * Rejects a new cluster whose feature level (the cluster-wide format version) is too low. Nodes
+   * without transaction support would misread transaction records and the responses cached for
+   * deduplication.
+   */
   private void requireLevel() throws IOException {
     int level =
         ClusterLevel.parseFrom(inOldMeta(StateKeys.LEVEL).orElse(ByteString.EMPTY)).getLevel();

@@ -2,7 +2,10 @@ package dev.flotilla.backup.restore;
 
 import java.io.IOException;
 
-/** The backup does not fit the cluster, or the cluster is not empty. No node was changed. */
+/**
+ * Thrown when the backup is incompatible with the cluster, or the cluster is not empty. No node has
+ * been changed.
+ */
 public final class RestoreRefusedException extends IOException {
   private final String advice;
 

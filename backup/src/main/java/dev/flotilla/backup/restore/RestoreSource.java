@@ -6,34 +6,43 @@ import dev.flotilla.control.state.ClusterState;
 import java.io.IOException;
 import java.util.List;
 
-/** One point of a backup target, the file of {@code etcdctl snapshot save}, or RDB files. */
+/**
+ * The data from which a cluster is restored: a point in a backup archive, a file from {@code
+ * etcdctl snapshot save}, or RDB files.
+ */
 public interface RestoreSource extends AutoCloseable {
-  /** Names the point. Two runs have the same text exactly if they restore the same. */
+  /**
+   * Describes the restore point. Two runs return the same text if and only if they restore the same
+   * data.
+   */
   String description();
 
-  /** The absolute path, or the bucket and its server. */
+  /** Returns the absolute path, or the bucket and its endpoint. */
   String place();
 
-  /** The name of the cluster that the data comes from; empty for RDB files. */
+  /** Returns the name of the cluster that the data comes from, or an empty string for RDB files. */
   String cluster();
 
-  /** By the cluster's own time, from which its deadlines count. */
+  /** Returns the point's time by the source cluster's clock, to which its expiry times refer. */
   long millis();
 
-  /** When the point was taken, which is earlier if the cluster's time was ahead. */
+  /**
+   * Returns the real time of the point, which is earlier than {@link #millis} if the cluster's
+   * clock was ahead.
+   */
   default long trueMillis() {
     return millis();
   }
 
-  /** Sentences about a choice of the point that may not be the one meant. */
+  /** Returns warnings for the operator that the selected point may not be the intended one. */
   default List<String> notices() {
     return List.of();
   }
 
-  /** The names of the groups of the kind {@code mvcc}. */
+  /** Returns the names of the MVCC groups, each of which holds an etcd keyspace. */
   List<String> keyspaces();
 
-  /** Reads and checks all that {@link #rebuild} would read, without room on a disk. */
+  /** Reads and verifies everything that {@link #rebuild} would read, without using disk space. */
   void readThrough() throws IOException;
 
   /** Builds the new cluster's groups. The source must stay open while they are used. */

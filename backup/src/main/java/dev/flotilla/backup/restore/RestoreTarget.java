@@ -22,11 +22,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The nodes into which a cluster is restored.
+ * Installs a restored cluster on empty nodes. Each group is bootstrapped from a seed (its initial
+ * state), which carries the restore's generation (a random timeline id).
  *
- * <p>Until every node has every seed, nothing is founded, and a repeated restore starts again. From
- * the first founding on, a group may have taken writes. A repeated restore then only finishes with
- * the seeds that the nodes have.
+ * <p>No group is bootstrapped until every node has all its seeds, so up to then a retried restore
+ * starts over. After the first bootstrap a group may have accepted writes, so a retry only finishes
+ * with the seeds that the nodes already have.
  */
 public final class RestoreTarget {
   private static final String EMPTY_THEM =
@@ -36,8 +37,10 @@ public final class RestoreTarget {
   private final ClusterState founded;
 
   /**
-   * @param founders all nodes of the cluster file
-   * @param founded the state that the file founds
+   * Creates an instance.
+   *
+   * @param founders sends seeds to all nodes of the cluster file
+   * @param founded the initial cluster state that the file defines
    */
   public RestoreTarget(Founders founders, ClusterState founded) {
     this.founders = founders;
@@ -45,10 +48,10 @@ public final class RestoreTarget {
   }
 
   /**
-   * What an interrupted restore has left to do: seeds for {@link #found} and {@link #finish}. The
-   * answer is absent if the nodes are empty.
+   * Returns the seeds of an interrupted restore that still need {@link #found} and {@link #finish},
+   * or empty if the nodes are empty.
    *
-   * @throws RestoreRefusedException when the nodes have other data
+   * @throws RestoreRefusedException if the nodes have other data
    */
   public Optional<List<Seed>> interrupted() throws IOException {
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
@@ -117,7 +120,7 @@ public final class RestoreTarget {
     return replica.getLastIndex() > 0 || replica.getMembersCount() > 0 || replica.getTerm() > 0;
   }
 
-  /** Sends the states to the nodes, which stay empty. */
+  /** Sends the seeds to the nodes, without changing their replicas. */
   public List<Seed> stage(List<SeedFiles> seeds, ProgressMeter progress) throws IOException {
     progress.begin("sending the groups", seeds.stream().mapToLong(SeedFiles::bytes).sum());
     for (SeedFiles seed : seeds) {
@@ -127,14 +130,17 @@ public final class RestoreTarget {
     return seeds.stream().map(SeedFiles::seed).toList();
   }
 
-  /** Founds {@code meta} last: balancers that start meanwhile serve nothing without it. */
+  /**
+   * Bootstraps the groups. The metadata group comes last, so that balancers that start in the
+   * meantime serve no requests.
+   */
   public void found(List<Seed> seeds) throws FounderException {
     for (Seed seed : metaLast(seeds)) {
       founders.found(seed);
     }
   }
 
-  /** Ends the restore, once all groups have leaders. Another one is refused from then on. */
+  /** Completes the restore, once all groups have leaders. Any further restore is then rejected. */
   public void finish(List<Seed> seeds) throws FounderException {
     for (Seed seed : metaLast(seeds)) {
       founders.discard(seed);

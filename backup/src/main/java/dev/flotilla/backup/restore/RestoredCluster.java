@@ -14,11 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The first states of a restored cluster. Some engines belong to the replays, which must stay open.
+ * The initial states of a restored cluster's groups. Some engines belong to the replays of the
+ * backup, which must stay open.
  *
- * @param origin the position of every state; its index is the {@link Floor}
- * @param groups {@code meta} last
- * @param expiredKeys sharded keys whose time to live has run out by now
+ * @param origin the log position of every state, whose index is the {@link Floor}
+ * @param generation the random id of the new cluster's timeline
+ * @param groups the groups, with the metadata group last
+ * @param expiredKeys the number of sharded keys whose TTL has already expired
  */
 public record RestoredCluster(
     AppliedPosition origin,
@@ -29,21 +31,24 @@ public record RestoredCluster(
     implements AutoCloseable {
 
   /**
-   * @param bytes of the keys and values
+   * The initial state of one group.
+   *
+   * @param bytes the total size of the keys and values
    */
   public record Group(GroupLayout layout, KvEngine engine, long keys, long bytes) {}
 
   /**
-   * Refuses limits under which a balancer would list a key, but not read, delete or write it again.
+   * Rejects size limits that a restored key or value exceeds. A balancer would list such a key, but
+   * could not read, delete or rewrite it.
    *
-   * @param limits of the new cluster
+   * @param limits the new cluster's limits
    */
   public void requireWithin(KvCopy.Sizes limits) throws RestoreRefusedException {
     KvCopy.Sizes largest = new KvCopy.Sizes(0, 0);
     for (Group group : groups) {
       if (Rebuild.isKv(group.layout())) {
         KvCopy copy = new KvCopy(group.engine());
-        // A group has nothing above its own limits, so most restores need not read it again.
+        // A group's data is within the group's own limits, so most restores can skip this scan.
         if (copy.settings().maxKeyBytes() > limits.key()
             || copy.settings().maxValueBytes() > limits.value()) {
           largest = largest.max(copy.largest());
@@ -72,9 +77,9 @@ public record RestoredCluster(
   }
 
   /**
-   * Writes a checkpoint of each group.
+   * Writes each group's seed: the checkpoint from which the nodes bootstrap the group.
    *
-   * @param source what was restored, for operators
+   * @param source a description of the restored data, for operators
    */
   public List<SeedFiles> seeds(Workspace workspace, String source) throws IOException {
     List<SeedFiles> seeds = new ArrayList<>();

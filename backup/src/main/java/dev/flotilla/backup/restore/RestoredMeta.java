@@ -14,14 +14,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The keys of a restored {@code meta}: those of a new cluster, and the users and roles. All else in
- * the old one was about nodes and processes that are gone.
+ * Builds the keys of a restored metadata group: those of a new cluster, plus the backup's users and
+ * roles. The old metadata about nodes and processes is obsolete.
  */
 final class RestoredMeta {
   private RestoredMeta() {}
 
   /**
-   * @param founded what the cluster file founds
+   * Returns the keys and their values.
+   *
+   * @param founded the initial cluster state that the cluster file defines
+   * @param origin the position at which the restored logs begin
+   * @param generation the random id of the new cluster's timeline
    */
   static SortedMap<String, ByteString> keys(
       ClusterState founded,
@@ -33,7 +37,8 @@ final class RestoredMeta {
     ClusterLayout.Builder table = founded.table().toBuilder().setEpoch(origin.index());
     for (GroupLayout group : founded.groups().values()) {
       GroupLayout.Builder restored = group.toBuilder();
-      // Routers keep the members with the highest position.
+      // Routers keep the membership with the highest log position, so this one must exceed the old
+      // cluster's.
       restored.getMembersBuilder().setTerm(origin.term()).setIndex(origin.index());
       changed.put(StateKeys.GROUPS + group.getId(), restored.build());
       if (Rebuild.isKv(group)) {
@@ -43,7 +48,8 @@ final class RestoredMeta {
     }
     changed.put(StateKeys.SLOTS, table.build());
     changed.put(StateKeys.SETTINGS, settings.toProto());
-    // Also when it is empty: a running balancer takes rules only from a newer write.
+    // Write even an empty access table, because a running balancer replaces its rules only after a
+    // newer write.
     changed.put(StateKeys.ACCESS, access);
 
     SortedMap<String, ByteString> keys = new TreeMap<>();

@@ -18,9 +18,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the newest records of each slot are. During a move two groups have all of them, and logs
- * that end at different times may leave more copies. A slot's revision moves with it, so the copy
- * with the highest revision is the newest. At a cut that is the owner's, or equal to it.
+ * Finds the newest copy of each slot among the replayed groups of a backup. During a slot migration
+ * two groups have a complete copy, and logs that end at different times may leave more copies. A
+ * slot's revision migrates with the slot, so the copy with the highest revision is the newest. If
+ * all logs end at the same instant, that copy is the owner's or is equal to it.
  */
 final class SlotSources {
   private final Map<Replay, KvCopy> groups = new LinkedHashMap<>();
@@ -44,7 +45,8 @@ final class SlotSources {
     slots.stream()
         .forEach(slot -> {
           long revision = copy.revisionOf(slot);
-          // A command without effect changes a session and no revision.
+          // On a tie, prefer the serving group: a no-op command updates the deduplication state but
+          // not the revision.
           if (sources[slot] == null
               || revision > revisions[slot]
               || (revision == revisions[slot] && copy.serves(slot))) {
@@ -62,7 +64,7 @@ final class SlotSources {
     return groups;
   }
 
-  /** Whether the group is the source of the slots that it owns, and of no others. */
+  /** Returns whether the group is the source of exactly the slots that it owns. */
   boolean suppliesOnlyItself(KvCopy group) {
     BitSet supplied = new BitSet();
     for (int slot = 0; slot < Slots.COUNT; slot++) {
@@ -79,7 +81,9 @@ final class SlotSources {
     return highest;
   }
 
-  /** Refuses a state that lacks a slot, unless the slot's first owner had not started yet. */
+  /**
+   * Rejects a backup that lacks a slot, unless the slot's first owner had not been initialized yet.
+   */
   void requireAll(List<Replay> replayed) throws IOException {
     Optional<ByteString> stored =
         replayed.stream()

@@ -20,7 +20,10 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The file of {@code etcdctl snapshot save}, which has one keyspace and no users. */
+/**
+ * A {@link RestoreSource} that reads a file written by {@code etcdctl snapshot save}. The file
+ * contains one keyspace (the keys of one group that serves etcd's API) and no users.
+ */
 public final class SnapshotSource implements RestoreSource {
   private final Path file;
   private final EtcdSnapshotHeader header;

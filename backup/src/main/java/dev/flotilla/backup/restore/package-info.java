@@ -1,22 +1,24 @@
 /**
- * Makes a new cluster from replayed groups. {@link dev.flotilla.backup.restore.Rebuild} builds the
- * states, and {@link dev.flotilla.backup.restore.RestoreTarget} gives them to empty nodes. Neither
- * has a thread or a clock.
+ * Point-in-time restore into a new cluster. {@link dev.flotilla.backup.restore.Rebuild} builds the
+ * new groups' states from the replayed old groups, and {@link
+ * dev.flotilla.backup.restore.RestoreTarget} installs them on empty nodes. Neither uses threads or
+ * clocks.
  *
- * <p>Writes after the restored point are lost, but clients remember their numbers. So every counter
- * continues at the {@link dev.flotilla.backup.restore.Floor}: log indexes, slot revisions, epochs,
- * the revisions of keyspaces and their counts of leases. All history before it is gone, which is
- * how watchers learn that they must list again.
+ * <p>Writes after the restore point are lost, but clients remember their revisions. So every
+ * counter resumes at a higher value, the {@link dev.flotilla.backup.restore.Floor}: log indexes,
+ * slot revisions, epochs, and the revisions and lease counters of etcd keyspaces. All earlier
+ * history counts as compacted, which makes watchers list again.
  *
- * <p>The command sends each state to the group's founders as a <i>seed</i>. Only when all have
- * theirs does it found the groups, {@code meta} last. The founders record a random generation in
- * {@code IDENTITY}, and nodes of different generations refuse each other. A node without data takes
- * the generation of its cluster.
+ * <p>The command sends each state, called a <i>seed</i>, to the group's initial voters. Only when
+ * all seeds have arrived does it bootstrap the groups, the metadata group last. The nodes record a
+ * random generation (timeline id) in their {@code IDENTITY} file, and nodes of different
+ * generations reject each other. A node without data adopts the generation of its cluster.
  *
- * <p>A time selects a cut by the true time, even if the cluster's time was ahead or the backup
- * command's clock was behind. Only the cuts of release 0.3 go by the cluster's time alone, and
- * those of a node whose clock was already ahead at its start. A time that the nodes' clocks have
- * skipped then selects the cut before it, with a notice.
+ * <p>A requested time selects a cut (a consistent set of log positions) by real time, even if the
+ * cluster's clock was ahead or the backup process's clock was behind. The cluster's clock alone is
+ * used only for cuts written by release 0.3, or taken by a node whose clock was already ahead at
+ * startup. In those cases a time that the nodes' clocks skipped selects the preceding cut, with a
+ * notice.
  */
 @NullMarked
 package dev.flotilla.backup.restore;

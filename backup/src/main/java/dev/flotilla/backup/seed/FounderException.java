@@ -2,7 +2,10 @@ package dev.flotilla.backup.seed;
 
 import java.io.IOException;
 
-/** A node did not answer, or refused a call. The message names it. */
+/**
+ * Thrown when a node that is to receive a seed (a group's initial state) is unresponsive or rejects
+ * a call. The message names the node.
+ */
 public final class FounderException extends IOException {
   FounderException(String message, Throwable cause) {
     super(message, cause);

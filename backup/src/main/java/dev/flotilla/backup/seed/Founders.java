@@ -24,10 +24,11 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /**
- * Gives seeds to nodes. {@link #stage} is slow and changes no replica, so call it for all seeds
- * before the first {@link #found}. All methods block, and may be repeated.
+ * Sends seeds (the initial states of restored groups) to their voters, and bootstraps the groups
+ * from them. {@link #stage} is slow and changes no replica, so call it for all seeds before the
+ * first {@link #found}. All methods block, and are safe to retry.
  *
- * @param nodes by id; includes the voters of all seeds
+ * @param nodes the nodes by id, including the voters of all seeds
  */
 public record Founders(Map<Integer, SeedNode> nodes) {
   private static final int CHUNK_BYTES = 1 << 20;
@@ -59,9 +60,9 @@ public record Founders(Map<Integer, SeedNode> nodes) {
   }
 
   /**
-   * Sends a seed to all its voters at once; durable there on return.
+   * Sends a seed to all its voters concurrently, and returns when they have stored it durably.
    *
-   * @param progress is advanced by {@link SeedFiles#bytes}
+   * @param progress advanced by {@link SeedFiles#bytes}
    */
   public void stage(SeedFiles files, ProgressMeter progress) throws IOException {
     Seed seed = files.seed();
@@ -95,12 +96,18 @@ public record Founders(Map<Integer, SeedNode> nodes) {
     await(call(seed, node -> node.seal(idOf(seed))));
   }
 
-  /** Has the voters found the group. It elects a leader once all of them have. */
+  /**
+   * Starts each voter's replica from the seed. The group elects a leader once all replicas have
+   * started.
+   */
   public void found(Seed seed) throws FounderException {
     await(call(seed, node -> node.found(idOf(seed))));
   }
 
-  /** Has the voters forget the seed: after the group has a leader, or to give up before it. */
+  /**
+   * Deletes the seed on its voters, either after the group has elected a leader or to abort before
+   * then.
+   */
   public void discard(Seed seed) throws FounderException {
     await(call(seed, node -> node.discard(idOf(seed))));
   }

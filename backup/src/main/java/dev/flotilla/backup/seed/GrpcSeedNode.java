@@ -20,11 +20,14 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A {@link SeedNode} over gRPC. Connects on first use. */
+/**
+ * A gRPC client that sends seeds (the initial states of restored groups) to one node. Connects on
+ * first use.
+ */
 public final class GrpcSeedNode implements SeedNode, AutoCloseable {
   private static final Duration CALL = Duration.ofMinutes(2);
 
-  /** The node reads and syncs the whole state. */
+  /** The timeout for completing an upload, for which the node reads and syncs the whole state. */
   private static final Duration SEAL = Duration.ofHours(1);
 
   private final String name;

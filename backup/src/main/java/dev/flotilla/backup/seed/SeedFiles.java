@@ -6,9 +6,12 @@ import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.snapshot.CheckpointFiles;
 import java.io.IOException;
 
-/** A seed, and the folder that has its checkpoint. */
+/**
+ * The descriptor of a seed (the initial state of a restored group), and the local directory that
+ * holds its checkpoint files.
+ */
 public record SeedFiles(Seed seed, Disk disk, String folder) {
-  /** Lists the folder's files in the seed. */
+  /** Returns an instance whose descriptor lists the files in the directory. */
   public static SeedFiles of(Seed withoutFiles, Disk disk, String folder) throws IOException {
     Seed.Builder seed = withoutFiles.toBuilder();
     for (String name : disk.list(folder)) {

@@ -7,9 +7,12 @@ import dev.flotilla.proto.restore.v1.SeedId;
 import dev.flotilla.proto.restore.v1.SeedList;
 import java.util.concurrent.CompletableFuture;
 
-/** The calls of restore.proto to one node. Every future completes within a time limit. */
+/**
+ * A client for the calls in {@code restore.proto}, which upload a seed (the initial state of a
+ * restored group) to one node and start a replica from it. Every future completes within a timeout.
+ */
 public interface SeedNode {
-  /** For messages. */
+  /** Returns the node's name, for messages. */
   String name();
 
   CompletableFuture<NodeStatus> status();
@@ -20,8 +23,10 @@ public interface SeedNode {
 
   CompletableFuture<?> write(SeedChunk chunk);
 
+  /** Completes an upload: the node verifies the files and makes them durable. */
   CompletableFuture<?> seal(SeedId seed);
 
+  /** Starts the node's replica from a sealed seed. The RPC's name is {@code Found}. */
   CompletableFuture<?> found(SeedId seed);
 
   CompletableFuture<?> discard(SeedId seed);

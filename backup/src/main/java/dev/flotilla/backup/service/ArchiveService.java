@@ -12,9 +12,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The service of {@code backup run}; the package's text describes its tasks. */
+/**
+ * The continuous backup service behind {@code backup run}. Its three tasks collect the groups' logs
+ * and cuts (consistent sets of log positions) into a local spool, upload the spool to the target
+ * (backup storage location), and take and prune backups. If the cluster turns out to have been
+ * rolled back, the service continues in a new generation (a separate timeline in the target).
+ */
 public final class ArchiveService {
-  /** How often a stop may fill and empty the spool. */
+  /** The maximum number of times that a shutdown fills and drains the spool. */
   private static final int MAX_FINISH_ROUNDS = 16;
 
   private interface Start {
@@ -26,16 +31,19 @@ public final class ArchiveService {
   private final List<ServiceTask> tasks;
   private volatile GenerationArchiver current;
 
-  /** How it is known that the cluster went back, until the next generation has begun. */
+  /**
+   * The evidence that the cluster was rolled back, or empty if there is none. Cleared when the next
+   * generation has begun.
+   */
   private String otherHistory = "";
 
   /**
-   * Reads the target, which must be reachable now.
+   * Creates the service and reads the target, which must be reachable.
    *
-   * @param logReads reads the groups' logs. It must not be the archive's, whose threads may all
-   *     wait for the target
-   * @param spoolFolder on the agent's own disk, for this target alone
-   * @param log takes lines for operators, from any task
+   * @param logReads the executor for reading the groups' logs. Must differ from the archive's
+   *     executor, whose threads may all be blocked on the target
+   * @param spoolFolder a local directory that is used for this target only
+   * @param log receives messages for operators, from any task
    */
   public ArchiveService(
       WriterSession session,
@@ -80,12 +88,15 @@ public final class ArchiveService {
                 log));
   }
 
-  /** Collecting, uploading and maintaining. */
+  /** Returns the collect, upload and maintenance tasks, in that order. */
   public List<ServiceTask> tasks() {
     return tasks;
   }
 
-  /** Archives what was committed until now. Call it when the first two tasks have stopped. */
+  /**
+   * Archives everything committed so far. Must be called after the collect and upload tasks have
+   * stopped.
+   */
   public void finish() throws IOException {
     for (int round = 0; round < MAX_FINISH_ROUNDS; round++) {
       var _ = collect();

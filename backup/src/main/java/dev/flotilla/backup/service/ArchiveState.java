@@ -12,29 +12,38 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What the service's tasks tell each other, and the cluster. Thread-safe. */
+/**
+ * The state that the backup service's tasks share, and from which its progress reports to the
+ * cluster are built. The log is archived in chains (gap-free runs of segments). A chain that has a
+ * backup is restorable up to its last uploaded cut (consistent set of log positions). Thread-safe.
+ */
 final class ArchiveState {
   private String backupChain = "";
   private long backupMillis;
   private long newestBackupMillis;
   private long restorableMillis;
 
-  /** Whether the cluster may have heard of a point, which must be taken back if it is lost. */
+  /**
+   * Whether a restore point may have been reported to the cluster, so that its loss must be
+   * reported too.
+   */
   private boolean hasPromised;
 
   private String uploadedChain = "";
   private long uploadedCutMillis;
   private long gaps;
 
-  /** Merging finds a damaged segment only once. */
+  /** The damaged segments, which are remembered because merging detects each one only once. */
   private final Set<SegmentName> knownDamaged = new HashSet<>();
 
   private String lostChain = "";
   private @Nullable ChainEnd held;
 
   /**
-   * @param gaps that the service has met in earlier generations
-   * @param earlier what the cluster was last told
+   * Creates the state from the stored contents of the current generation (timeline of the cluster).
+   *
+   * @param gaps the number of log gaps that the service has seen in earlier generations
+   * @param earlier the progress last reported to the cluster
    */
   ArchiveState(Generation found, long gaps, ArchiveProgress earlier) {
     this.gaps = gaps;
@@ -42,7 +51,10 @@ final class ArchiveState {
     takeStock(found, List.of());
   }
 
-  /** Goes by what the target holds. A chain counts as backed up only if nothing is missing. */
+  /**
+   * Recomputes the state from the stored objects. A chain counts as backed up only if nothing is
+   * missing.
+   */
   synchronized void takeStock(Generation found, List<SegmentName> damaged) {
     knownDamaged.addAll(damaged);
     knownDamaged.removeIf(segment -> !found.chains().containsKey(segment.chain()));
@@ -98,7 +110,7 @@ final class ArchiveState {
     gaps++;
   }
 
-  /** The chain has lost a segment, so nothing more is added to it. */
+  /** Records that the chain has lost a segment, so that nothing more is appended to it. */
   synchronized void lose(String chain) {
     lostChain = chain;
   }
@@ -107,7 +119,10 @@ final class ArchiveState {
     return lostChain.equals(chain);
   }
 
-  /** The nodes keep the entries after this point for a backup; null ends that. */
+  /**
+   * Makes the nodes retain the entries after {@code from} for a running backup, or releases them if
+   * {@code from} is null.
+   */
   synchronized void hold(@Nullable ChainEnd from) {
     held = from;
   }
@@ -134,7 +149,7 @@ final class ArchiveState {
             .setSpooledBytes(spooledBytes);
     ChainEnd needed = held == null ? collected : held;
     if (needed != null) {
-      // The nodes keep the last archived entry too, by which another history is noticed.
+      // The nodes also retain the last archived entry, which is compared to detect a diverged log.
       needed
           .positions()
           .forEach((group, at) -> progress.putArchived(group, Math.max(0, at.getIndex() - 1)));

@@ -11,11 +11,12 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * How far a chain is collected.
+ * The point up to which the backup service has collected a chain (a gap-free run of archived log
+ * segments).
  *
  * @param positions the last collected entry of each group
- * @param lastCutMillis the label of its newest cut
- * @param reason why the chain before it ended; empty when that is not known
+ * @param lastCutMillis the timestamp of the chain's newest cut (consistent set of log positions)
+ * @param reason why the previous chain ended, or empty if unknown
  */
 record ChainEnd(
     String chain,
@@ -30,7 +31,10 @@ record ChainEnd(
     return byGroup;
   }
 
-  /** The position of an entry, with a checksum that tells it from that of another history. */
+  /**
+   * Returns an entry's position, with a checksum that distinguishes it from the entry at the same
+   * position in a diverged log.
+   */
   static CutPosition.Builder at(int group, Entry entry) {
     CRC32C crc = new CRC32C();
     crc.update(
@@ -47,7 +51,10 @@ record ChainEnd(
         .setEntryCrc((int) crc.getValue());
   }
 
-  /** The ends of a segment. Release 0.3 has not stored their checksums, but some of the entries. */
+  /**
+   * Returns each group's last position in a segment. Release 0.3 stored no checksums, so they are
+   * computed from the entries where the segment has them.
+   */
   static SortedMap<Integer, CutPosition> endsOf(LogSegment segment) {
     SortedMap<Integer, CutPosition> ends = byGroup(segment.getEndsList());
     for (GroupEntries log : segment.getLogsList()) {

@@ -17,16 +17,21 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the newest chain of an earlier run can go on.
+ * The backup service's decision at startup whether to continue the newest chain (gap-free run of
+ * archived log segments) of an earlier run.
  *
- * @param end of that chain, in the spool or in the target; null when a new one must begin
- * @param newestChain the greatest name that a chain has; empty = there is none
- * @param gapReason why it cannot go on
+ * @param end the end of that chain, in the local spool or in backup storage, or null if a new chain
+ *     must begin
+ * @param newestChain the greatest chain name, or empty if there is no chain
+ * @param gapReason why the chain cannot be continued
  */
 record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapReason) {
 
   /**
-   * @param otherHistory how it is known that the cluster went back; empty = it is not
+   * Decides whether to continue the newest chain.
+   *
+   * @param found the stored contents of the cluster's current timeline
+   * @param otherHistory the evidence that the cluster was rolled back, or empty if there is none
    */
   static ChainResumption find(
       WriterSession session, Generation found, Spool spool, String otherHistory)
@@ -44,7 +49,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
     Optional<SegmentName> last =
         spooled.or(
             () -> stored.isEmpty() ? Optional.empty() : Optional.of(stored.getLast().name()));
-    // A backup may be ahead of the uploads, and the spool may have been lost.
+    // A backup may depend on segments that were not uploaded yet, and the spool may have been lost
+    // since.
     long promised =
         Math.max(
             found.recordedSequence(chain),
@@ -53,7 +59,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .mapToLong(backup -> backup.getNextSequence() - 1)
                 .max()
                 .orElse(0));
-    // The cluster hears of a segment sooner than a numbered inventory does.
+    // A segment may be reported to the cluster before it is recorded in the inventory (the stored
+    // catalog).
     ArchiveProgress known = session.earlierProgress();
     if (last.isEmpty()
         || last.get().last() < promised
@@ -61,7 +68,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
             > Math.max(Lineage.lastLabel(found), last.get().lastCutMillis())) {
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
-    // The cluster's own record is replicated, so it goes back when its nodes' folders do.
+    // The reported progress is replicated state, so it is rolled back along with the nodes' data
+    // directories.
     boolean killedAtFirstBackup =
         known.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
             && known.getArchivedCount() > 0;

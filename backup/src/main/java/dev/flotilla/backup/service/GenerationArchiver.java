@@ -28,12 +28,18 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the service's tasks do while the cluster stays in one generation. */
+/**
+ * Implements the backup service's collect, upload and maintenance tasks for one generation
+ * (timeline of the cluster). Log entries and cuts (consistent sets of log positions) are collected
+ * into a local spool, uploaded to the target (backup storage location), and recorded in the
+ * target's inventory (catalog). The segments form chains: gap-free runs of log, each of which needs
+ * a backup to be restorable.
+ */
 final class GenerationArchiver {
   private static final Duration IDLE = Duration.ofMillis(100);
   private static final Duration LEVEL_EVERY = Duration.ofMinutes(1);
 
-  /** With a backlog, the inventory and the cluster hear of this many segments at once. */
+  /** The maximum number of segments uploaded before the inventory and the cluster are updated. */
   private static final int UPLOAD_BATCH = 8;
 
   private final WriterSession session;
@@ -46,17 +52,17 @@ final class GenerationArchiver {
   private final ArchiveState state;
   private final LogCollector collector;
 
-  // They run between backups, which go on whatever becomes of them.
+  // These tasks run between backups, and their failures do not prevent backups.
   private final ServiceTask pruning;
   private final ServiceTask merging;
   private final Supplier<List<ServiceTask>> serviceTasks;
 
-  /** Cuts are taken one at a time, so that their labels are in the order of their positions. */
+  /** Serializes cuts, so that their timestamps are in the same order as their log positions. */
   private final Object cutTurn = new Object();
 
   private final Object reportTurn = new Object();
 
-  // Each belongs to one task.
+  // Each of the following fields is accessed by only one task.
   private long levelNanos;
   private boolean spoolWasFull;
   private @Nullable SegmentName notEntered;
@@ -64,10 +70,10 @@ final class GenerationArchiver {
   private Map<String, ArchiveException> damageMetByPruning = Map.of();
 
   /**
-   * Reads the target, which must be reachable now.
+   * Creates the archiver and reads the target, which must be reachable.
    *
-   * @param otherHistory how it is known that the cluster went back; empty = it is not
-   * @param gaps that the service has met so far
+   * @param otherHistory the evidence that the cluster was rolled back, or empty if there is none
+   * @param gaps the number of log gaps that the service has seen so far
    */
   GenerationArchiver(
       WriterSession session,
@@ -92,7 +98,7 @@ final class GenerationArchiver {
     try {
       session.completeInventory(found);
     } catch (ArchiveException e) {
-      if (!e.isFull()) { // pruning may make room
+      if (!e.isFull()) { // pruning may free space later
         throw e;
       }
     }
@@ -131,12 +137,12 @@ final class GenerationArchiver {
     return state.gaps();
   }
 
-  /** Whether the chain that is being collected can be restored. */
+  /** Returns whether the current chain has a backup, and so can be restored. */
   boolean logHasBackup() {
     return state.hasBackup(collector.newestChain());
   }
 
-  /** For the collecting task. */
+  /** Ends the current chain. Only the collect task may call this method. */
   void endChain(String reason) {
     collector.endChain(reason);
   }
@@ -182,8 +188,9 @@ final class GenerationArchiver {
   }
 
   /**
-   * It asks every node and waits for those that are down, so not in every round. But an outdated
-   * level must not make a gap of a new group.
+   * Refreshes the feature level (the cluster-wide format version) only periodically, because the
+   * query waits for nodes that are down. A new group forces a refresh, because a stale level would
+   * end the chain needlessly.
    */
   private void refreshLevel(Cut cut) throws SourceException {
     if (clock.nanoTime() - levelNanos >= LEVEL_EVERY.toNanos()
@@ -239,7 +246,7 @@ final class GenerationArchiver {
     if (end == null || state.isLost(end.chain())) {
       return IDLE;
     }
-    // Pruning comes first, because a full target takes no backup without it.
+    // Prune first, because a full target cannot accept a backup until space is freed.
     if (clock.nanoTime() - pruneAtNanos >= 0) {
       pruneAtNanos = clock.nanoTime() + settings.pruneEvery().toNanos();
       var _ = pruning.step();
@@ -274,7 +281,8 @@ final class GenerationArchiver {
   }
 
   /**
-   * Objects may be lost in the target. Unless a new backup follows, the log after them is useless.
+   * Merges small segments, and checks whether the target has lost objects. A loss triggers a new
+   * backup, without which the later log is useless.
    */
   private Duration mergeAndCheck() throws IOException {
     Generation found = session.read().withDamage(damageMetByPruning).intact();
@@ -306,7 +314,7 @@ final class GenerationArchiver {
     try {
       report();
     } catch (SourceException _) {
-      // Each round of collecting reports too, and tells when that fails.
+      // The collect task also reports on every run, and logs the failure.
     }
   }
 
@@ -326,8 +334,8 @@ final class GenerationArchiver {
     }
 
     /**
-     * Below level 5, a group that the chain lacks will end it. The backup then stands alone, and
-     * the next chain gets another.
+     * Records the chain in the manifest. Below feature level 5, a group that the chain lacks will
+     * end the chain. In that case the backup is standalone, and the next chain gets another backup.
      */
     @Override
     public void attach(BackupManifest.Builder manifest) {

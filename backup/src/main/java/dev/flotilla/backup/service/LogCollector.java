@@ -32,9 +32,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the groups' logs and the cuts into the spool. One thread collects; any may ask. */
+/**
+ * Copies the groups' committed log entries, and cuts (consistent sets of log positions, one per
+ * group), into segments in the backup service's local spool. Consecutive segments form a chain; a
+ * gap in any group's log ends the chain, and the next cut begins a new one. Only one thread may
+ * collect, but any thread may call {@link #end()} and {@link #newestChain()}.
+ */
 final class LogCollector {
-  /** Hears why a chain ends. */
+  /** Receives the reason when a gap ends a chain. */
   interface Listener {
     void gap(String reason);
   }
@@ -44,7 +49,7 @@ final class LogCollector {
   private final Spool spool;
   private final Listener listener;
 
-  /** What the spool has durably; null before the first cut and after a gap. */
+  /** The end of the durably spooled log, or null before the first cut and after a gap. */
   private volatile @Nullable ChainEnd end;
 
   private String gapReason;
@@ -56,15 +61,18 @@ final class LogCollector {
   private long segmentBytes;
   private int level;
 
-  /** As the newest cut has them. */
+  /** The groups of the newest cut, by id. */
   private Map<Integer, CutGroup> groups = Map.of();
 
-  /** Why a group was not read in this round. */
+  /** The failure that prevented reading a group in the current round, if any. */
   private @Nullable SourceException unread;
 
   /**
-   * @param resumed where an earlier run has stopped, if its chain can go on
-   * @param newestChain the greatest name that any chain has; empty = there is none
+   * Creates a collector.
+   *
+   * @param resumed the point at which an earlier run stopped, or null if its chain cannot be
+   *     continued
+   * @param newestChain the greatest chain name, or empty if there is no chain
    * @param gapReason why there is no chain to resume
    */
   LogCollector(
@@ -92,12 +100,12 @@ final class LogCollector {
     return newestChain;
   }
 
-  /** Learns the names and kinds of the groups. */
+  /** Records the names and kinds of the cut's groups. */
   void noteGroups(Cut cut) {
     groups = cut.getGroupsList().stream().collect(Collectors.toMap(CutGroup::getGroup, it -> it));
   }
 
-  /** Whether the cut has a group that the chain lacks. */
+  /** Returns whether the cut has a group that the chain lacks. */
   boolean lacksGroupOf(Cut cut) {
     ChainEnd known = end;
     return known != null
@@ -112,13 +120,14 @@ final class LogCollector {
   }
 
   /**
-   * Collects what the groups have committed. A group that does not answer delays no other's
-   * entries, but the cut is left out.
+   * Runs one round of collecting committed entries. An unresponsive group does not delay the other
+   * groups' entries, but causes the cut to be omitted.
    *
-   * @param cut just taken; null when none could be
-   * @param clusterLevel when the cluster was last asked
+   * @param cut the cut that was just taken, or null if taking it failed
+   * @param clusterLevel the last known feature level (the cluster-wide format version)
    * @param afterSegment runs after each full segment, so that nodes can compact during a long round
-   * @throws OtherHistoryException before anything of that history is spooled
+   * @throws OtherHistoryException if a log has diverged from the archive; no diverged entry is
+   *     spooled
    */
   void collect(@Nullable ArchivedCut cut, int clusterLevel, Runnable afterSegment)
       throws IOException {
@@ -129,7 +138,8 @@ final class LogCollector {
       begin(from.positions());
       if (cut != null) {
         requireSameHistory(cut);
-        // Release 0.3 restores only the groups of a backup, so it needs a new chain with a new one.
+        // Release 0.3 restores only the groups in a backup, so at its feature level a new group
+        // needs a new chain and backup.
         if (level >= Levels.V0_4) {
           followAddedGroups(cut, from.nextSequence());
         }
@@ -141,7 +151,8 @@ final class LogCollector {
       Optional<String> gap = readLogs(wanted, afterSegment);
       boolean sameGroups = positions.keySet().containsAll(wanted.keySet());
       if (cut != null && gap.isEmpty() && sameGroups && reached(wanted)) {
-        // A group that a cut lacks was removed, and the others have its slots by now.
+        // A group that is missing from the cut was removed, and its slots have migrated to other
+        // groups.
         positions.keySet().retainAll(wanted.keySet());
         if (cut.getMillis() > Objects.requireNonNull(end).lastCutMillis()) {
           segment.addCuts(withAddedGroups(cut));
@@ -160,7 +171,7 @@ final class LogCollector {
     }
   }
 
-  /** Why the last round lacks the entries of a group that it has asked for. */
+  /** Returns the failure that prevented the last round from reading a group, if any. */
   Optional<SourceException> unread() {
     return Optional.ofNullable(unread);
   }
@@ -171,7 +182,10 @@ final class LogCollector {
     segmentBytes = 0;
   }
 
-  /** A new group is empty, and the nodes keep all entries of a group that no report names. */
+  /**
+   * Adds the cut's new groups to the chain, from their first entry. A new group starts empty, and
+   * the nodes retain its whole log until a progress report mentions it.
+   */
   private void followAddedGroups(ArchivedCut cut, long sequence) {
     for (CutPosition at : cut.getPositionsList()) {
       CutGroup group = Objects.requireNonNull(groups.get(at.getGroup()));
@@ -222,11 +236,14 @@ final class LogCollector {
           ? at
           : ChainEnd.at(at.getGroup(), page.getEntries(0)).mergeFrom(at).build();
     } catch (SourceException _) {
-      return at; // it gets one with the group's next entry
+      return at; // the checksum is set with the group's next entry
     }
   }
 
-  /** Committed entries never change, unless someone has put older folders under the nodes. */
+  /**
+   * Checks that the cut extends the archived logs. Committed entries change only if the nodes' data
+   * directories were rolled back to a copy.
+   */
   private void requireSameHistory(ArchivedCut cut) throws OtherHistoryException {
     for (CutPosition at : cut.getPositionsList()) {
       CutPosition known = positions.get(at.getGroup());
@@ -247,8 +264,8 @@ final class LogCollector {
   }
 
   /**
-   * Another history may have the same indexes and terms. So a page begins with the last archived
-   * entry, which must be the same.
+   * Reads the entries after {@code last}. A diverged log may have the same indexes and terms, so
+   * the last archived entry is read again and its checksum compared.
    */
   private LogPage readAfter(CutPosition last) throws IOException {
     int group = last.getGroup();
@@ -261,7 +278,7 @@ final class LogCollector {
         if (ChainEnd.at(group, page.getEntries(0)).getEntryCrc() != last.getEntryCrc()) {
           throw new OtherHistoryException(group);
         }
-        // A large entry comes alone.
+        // A large entry fills a page alone, in which case the following entries need a second read.
         if (page.getEntriesCount() > 1 || page.getAppliedIndex() <= last.getIndex()) {
           return page.toBuilder().removeEntries(0).build();
         }
@@ -284,9 +301,9 @@ final class LogCollector {
   }
 
   /**
-   * Reads a page of all groups at once, and then the next page of those that have more. So a
-   * distant cluster costs a round trip for each page of the busiest group, and not for each group.
-   * Returns the reason if entries are gone.
+   * Reads one page from every group concurrently, and repeats for the groups that have more. A
+   * distant cluster thus costs one round trip per page of the busiest group, not per group. Returns
+   * the reason for a gap if needed entries have been compacted.
    */
   private Optional<String> readLogs(Map<Integer, CutPosition> wanted, Runnable afterSegment)
       throws IOException {
@@ -306,15 +323,21 @@ final class LogCollector {
     return wanted.isEmpty() || (atCut != null && atCut.getIndex() > last.getIndex());
   }
 
-  /** The page is empty after a failure. */
+  /** The result of reading one page of a log. The page is empty if the read failed. */
   private record Answer(LogPage page, @Nullable SourceException failure) {}
 
-  /** One reading of the logs. Only {@link #read} runs on other threads than the collector's. */
+  /**
+   * The state of one pass over all groups' logs. Only {@link #read} runs outside the collector's
+   * thread.
+   */
   private final class Round {
     final List<Integer> behind = new ArrayList<>();
     volatile @Nullable String gap;
 
-    /** A group is read up to what it had applied at its first page, so that the round ends. */
+    /**
+     * Each group's applied index when its first page was read. Reading stops there, so that the
+     * round terminates.
+     */
     private final SortedMap<Integer, Long> goals = new TreeMap<>();
 
     private final Runnable afterSegment;
@@ -383,7 +406,11 @@ final class LogCollector {
     }
   }
 
-  /** The cluster may have been finalized since it was asked. Older releases must refuse its log. */
+  /**
+   * Raises the segment's feature level to the level that the entry's commands need, so that older
+   * releases reject the segment. An upgrade may have been finalized since the level was last
+   * queried.
+   */
   private void raiseLevel(Entry entry) {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {
       return;

@@ -2,9 +2,12 @@ package dev.flotilla.backup.service;
 
 import java.io.IOException;
 
-/** The cluster does not continue what the archive has of it. */
+/**
+ * Thrown when a group's log has diverged from its archived log, because the nodes' data directories
+ * were rolled back to a copy.
+ */
 final class OtherHistoryException extends IOException {
-  /** For {@code backup list} and the log. */
+  /** The reason that {@code backup list} and the service's log show for a rollback. */
   static final String WENT_BACK = "the nodes' folders were put back from a copy";
 
   private static final long serialVersionUID = 1L;

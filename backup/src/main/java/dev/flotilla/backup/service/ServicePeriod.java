@@ -7,8 +7,9 @@ import dev.flotilla.raft.env.Clock;
 import java.time.Duration;
 
 /**
- * The period that the service keeps. On one machine the cluster and the service share a clock, and
- * its jump looks like a gap in the archive. So a gap counts as a tenth of the period at most.
+ * The backup service's retention period, extended so that a clock jump does not expire backups. On
+ * a single machine the cluster and the service share a clock, and a forward jump looks like a gap
+ * in the restorable times. A gap therefore counts as at most a tenth of the period.
  */
 final class ServicePeriod implements Pruner.Period {
   private static final int GAPS_PER_PERIOD = 10;
@@ -16,7 +17,7 @@ final class ServicePeriod implements Pruner.Period {
   private final long keepMillis;
   private final Clock clock;
 
-  // The archive's end, and since when the service has seen it there.
+  // The newest restorable time, and when the service first observed that value.
   private long newestMillis = -1;
   private long newestSinceNanos;
 
@@ -31,7 +32,8 @@ final class ServicePeriod implements Pruner.Period {
       newestMillis = found.newestMillis();
       newestSinceNanos = clock.nanoTime();
     }
-    // A gap that the service has watched is real, and a full target must get room in the end.
+    // Time that elapsed on the monotonic clock is real and counts in full, so that full storage is
+    // eventually freed.
     long watched = Duration.ofNanos(clock.nanoTime() - newestSinceNanos).toMillis();
     long counted = 0;
     long skipped = 0;

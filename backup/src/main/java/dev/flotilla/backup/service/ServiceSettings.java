@@ -3,12 +3,15 @@ package dev.flotilla.backup.service;
 import java.time.Duration;
 
 /**
- * @param backupEvery between two backups
- * @param keep how far back every time stays restorable
- * @param cutEvery between two cuts
- * @param pruneEvery between two rounds of pruning and merging
- * @param spoolBytes the most that waits on the agent's disk for the target
- * @param readBack whether a backup checks the objects that it shares with earlier ones
+ * The settings of the continuous backup service.
+ *
+ * @param backupEvery the interval between backups
+ * @param keep how far back every point in time stays restorable
+ * @param cutEvery the interval between cuts (consistent restore points)
+ * @param pruneEvery the interval between runs of pruning and log segment merging
+ * @param spoolBytes the maximum size of the log that is buffered on the local disk until it is
+ *     uploaded
+ * @param readBack whether a backup verifies the objects that it shares with earlier backups
  */
 public record ServiceSettings(
     Duration backupEvery,

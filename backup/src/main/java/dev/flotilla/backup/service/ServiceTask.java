@@ -12,14 +12,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the service's tasks. After a failure it pauses, longer each time, and it logs only when
- * the trouble begins, each minute while it lasts, and when it ends.
+ * A recurring task of the backup service, which is retried with exponential backoff. The task logs
+ * its first failure, one failure per minute after that, and its recovery.
  */
 public final class ServiceTask {
   private static final Duration LOG_EVERY = Duration.ofMinutes(1);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(250);
 
-  /** Does what is due, and returns the time until more may be. */
+  /** Performs the work that is due, and returns the delay until the next run. */
   interface Work {
     Duration run() throws IOException;
   }
@@ -48,10 +48,10 @@ public final class ServiceTask {
   }
 
   /**
-   * Blocks while it works. One thread at a time may call it.
+   * Runs the task once, blocking until it is done. Must not be called concurrently.
    *
    * @return how long to wait before the next call
-   * @throws IOException only when the service must end, as when another writer has its lease
+   * @throws IOException only if the service must stop, as when another writer has taken its lease
    */
   public Duration step() throws IOException {
     try {
@@ -70,7 +70,7 @@ public final class ServiceTask {
     }
   }
 
-  /** Like {@link #step}, but a bug is logged and repeated like any other failure. */
+  /** Runs the task like {@link #step}, but also logs and retries runtime exceptions. */
   public Duration stepDespiteBugs() throws IOException {
     try {
       return step();
@@ -80,7 +80,10 @@ public final class ServiceTask {
     }
   }
 
-  /** For the cluster's status; empty unless the task keeps failing. Any thread may ask. */
+  /**
+   * Returns the failure to show in the cluster's status, or empty unless the task keeps failing.
+   * May be called from any thread.
+   */
   Optional<FailingTask> failing() {
     return Optional.ofNullable(failure)
         .map(why -> FailingTask.newBuilder().setName(name).setProblem(why).build());

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Segments on the agent's own disk that wait for the target, oldest first. Thread-safe. */
+/** A queue, on the backup service's local disk, of log segments that await upload. Thread-safe. */
 final class Spool {
-  /** A week of rounds. */
+  /** About a week of segments at the default rate of one every five seconds. */
   private static final int MAX_SEGMENTS = 120_000;
 
   private final ObjectStore store;
@@ -31,8 +31,11 @@ final class Spool {
   }
 
   /**
-   * Keeps the segments of an earlier run that continue the target's log, and deletes the others. A
-   * writer on another machine may have written other rounds with the same numbers since.
+   * Keeps the segments of an earlier run that directly continue their chain (gap-free run of
+   * segments) in backup storage, and deletes the others. A writer on another machine may since have
+   * uploaded different segments with the same sequence numbers.
+   *
+   * @param target the stored contents of the cluster's current timeline
    */
   synchronized void load(Generation target) throws ArchiveException {
     Set<String> uploaded = new HashSet<>();
@@ -79,7 +82,7 @@ final class Spool {
     return Optional.ofNullable(waiting.peekLast()).map(StoredSegment::name);
   }
 
-  /** Only the uploader calls it. */
+  /** Deletes the oldest segment. Only the upload task may call this method. */
   void removeOldest() throws ArchiveException {
     store.delete(oldest().orElseThrow().object());
     synchronized (this) {

@@ -26,30 +26,43 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 
 /**
- * A folder as a target. An object is written under a temporary name, synced and renamed. What an
- * interrupted write leaves is listed with the suffix {@link #UNFINISHED}, so that pruning finds it.
- * Symbolic links are followed. Objects hold all data, so they are {@link PrivateFiles}.
+ * A {@link Target} (backup storage location) in a file system directory, following symbolic links.
+ * An object is written under a temporary name, synced and renamed. The remains of an interrupted
+ * write are listed with the suffix {@link #UNFINISHED}, so that pruning finds them. Objects contain
+ * user data, so only their owner may read them ({@link PrivateFiles}).
  */
 public final class FolderTarget implements Target {
   public static final String UNFINISHED = ".tmp";
 
-  /** Down to a generation's folders, a link stands for many objects. */
+  /**
+   * The depth up to which a broken link fails a listing, because it may hide a whole directory of
+   * objects.
+   */
   private static final int FOLDER_DEPTH = 2;
 
   private final Path root;
   private final boolean madeAgain;
   private volatile boolean seen;
 
-  /** Shared while a call uses a folder, and exclusive while empty folders are deleted. */
+  /**
+   * Held in shared mode while a call uses a directory, and exclusively while empty directories are
+   * deleted.
+   */
   private final ReadWriteLock folderUse = new ReentrantReadWriteLock();
 
-  /** The folder is created by the first write. If it vanishes later, every call fails. */
+  /**
+   * Creates a target whose directory is created by the first write. If the directory disappears
+   * later, every call fails.
+   */
   public FolderTarget(Path root) {
     this(root, false);
   }
 
   /**
-   * @param madeAgain whether a folder that has vanished counts as empty
+   * Creates a target.
+   *
+   * @param madeAgain whether a directory that has disappeared is treated as empty instead of as an
+   *     error
    */
   public FolderTarget(Path root, boolean madeAgain) {
     this.root = root.toAbsolutePath().normalize();
@@ -91,7 +104,10 @@ public final class FolderTarget implements Target {
     PrivateFiles.sync(folder);
   }
 
-  /** One at a time, so that nobody writes into a folder that is not durable yet. */
+  /**
+   * Creates a directory and its parents. Synchronized so that no thread writes into a directory
+   * that is not yet durable.
+   */
   private synchronized Path createFolders(String folder) throws IOException {
     if (!exists()) {
       PrivateFiles.createFolders(root);
@@ -174,7 +190,7 @@ public final class FolderTarget implements Target {
 
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            // A writer may delete it meanwhile.
+            // A writer may delete files during the listing.
             if (e instanceof NoSuchFileException
                 || e instanceof FileSystemLoopException
                 || isForeign(file)) {
@@ -183,7 +199,7 @@ public final class FolderTarget implements Target {
             throw e;
           }
         });
-    var _ = exists(); // a folder that was moved meanwhile is listed only in part
+    var _ = exists(); // Fails if the root was moved during the listing, which is then incomplete.
     found.sort(Comparator.comparing(Listed::name));
     return found;
   }
@@ -193,7 +209,8 @@ public final class FolderTarget implements Target {
   }
 
   /**
-   * Also the links that lead nowhere, so that a generation on a missing disk is not passed over.
+   * Returns the top-level directories. Broken links are included, so that backups on a missing disk
+   * are not silently skipped.
    */
   @Override
   public List<String> folders() throws IOException {
@@ -209,7 +226,10 @@ public final class FolderTarget implements Target {
     }
   }
 
-  /** False only for a folder that is still to be made. */
+  /**
+   * Returns whether the root directory exists. Returns false only if the next write may create it,
+   * and throws if it is unexpectedly missing.
+   */
   private boolean exists() throws IOException {
     try {
       if (!Files.readAttributes(root, BasicFileAttributes.class).isDirectory()) {
@@ -271,7 +291,7 @@ public final class FolderTarget implements Target {
         Files.delete(root.resolve(folder));
       }
     } catch (FileSystemException _) {
-      // This folder is still in use, or a disk is mounted on it.
+      // The directory is not empty, or is a mount point.
     } finally {
       folderUse.writeLock().unlock();
     }
@@ -288,7 +308,7 @@ public final class FolderTarget implements Target {
       try {
         return known.toRealPath().resolve(known.relativize(root)).toString();
       } catch (IOException _) {
-        // It is still to be made, so a folder around it decides.
+        // The path does not exist yet, so resolve its parent instead.
       }
     }
     return location();

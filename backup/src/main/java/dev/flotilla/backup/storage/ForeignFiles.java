@@ -3,11 +3,17 @@ package dev.flotilla.backup.storage;
 import dev.flotilla.raft.env.SystemFiles;
 import java.util.Arrays;
 
-/** What file systems, file managers and S3 browsers put into a target. */
+/**
+ * Recognizes the files that file systems, file managers and S3 browsers add to a backup directory
+ * or bucket.
+ */
 public final class ForeignFiles {
   private ForeignFiles() {}
 
-  /** Whether listings must leave out this file or folder, whose name is relative to the target. */
+  /**
+   * Returns whether listings must omit the file or directory, whose name is relative to the backup
+   * location.
+   */
   public static boolean includes(String name) {
     return name.startsWith("/")
         || name.endsWith("_$folder$")

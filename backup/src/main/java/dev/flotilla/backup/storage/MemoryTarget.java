@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A target in memory, for the simulator and for tests. */
+/** An in-memory {@link Target} (backup storage location), for the simulator and for tests. */
 public final class MemoryTarget implements Target {
   private final SortedMap<String, byte[]> objects = new TreeMap<>();
 
@@ -31,7 +31,7 @@ public final class MemoryTarget implements Target {
     objects.remove(name);
   }
 
-  /** A target with the same objects, which later changes do not affect. */
+  /** Returns an independent copy with the same objects. */
   public synchronized MemoryTarget copy() {
     MemoryTarget copy = new MemoryTarget();
     copy.objects.putAll(objects);

@@ -16,8 +16,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Makes files and folders that only their owner can read, whatever the umask is. What root makes in
- * a user's folder is given to that user, whose service could not go on otherwise.
+ * Creates files and directories that only their owner can read, regardless of the umask. Anything
+ * that root creates in another user's directory is given to that user, so that a service running as
+ * that user can still access it.
  */
 public final class PrivateFiles {
   private static final Set<PosixFilePermission> FOLDER =
@@ -29,7 +30,7 @@ public final class PrivateFiles {
 
   private PrivateFiles() {}
 
-  /** Makes the missing folders of a path, durably. Existing ones stay as they are. */
+  /** Durably creates the missing directories of a path, leaving existing ones unchanged. */
   public static void createFolders(Path folder) throws IOException {
     Path absolute = folder.toAbsolutePath();
     if (!Files.isDirectory(absolute)) {
@@ -38,7 +39,7 @@ public final class PrivateFiles {
     }
   }
 
-  /** Makes one folder unless it exists, durably. */
+  /** Durably creates one directory, unless it exists. */
   static void createFolder(Path folder) throws IOException {
     if (Files.isDirectory(folder)) {
       return;
@@ -55,7 +56,7 @@ public final class PrivateFiles {
     sync(parent(folder));
   }
 
-  /** Never replaces a file. The caller hands it over. */
+  /** Creates a file, failing if it exists. The caller should then call {@link #handOver}. */
   public static FileChannel createFile(Path file) throws IOException {
     return FileChannel.open(
         file,
@@ -64,9 +65,11 @@ public final class PrivateFiles {
   }
 
   /**
-   * Gives a new file to the owner of its folder. A folder that all may write to is nobody's.
+   * Changes a new file's owner to the owner of its directory, unless the directory is
+   * world-writable or belongs to root.
    *
-   * @return false if that user is now locked out, because only root can give files away
+   * @return false if the directory's owner is left without access, because only root can change
+   *     ownership
    */
   public static boolean handOver(Path file) throws IOException {
     Map<String, Object> folder = Files.readAttributes(parent(file), "unix:uid,gid,mode");
@@ -85,18 +88,22 @@ public final class PrivateFiles {
     }
   }
 
-  /** Closes a folder that an earlier release, or a copy, has left open to others. */
+  /**
+   * Restricts a directory to its owner, in case an earlier release or a copy left it accessible to
+   * others.
+   */
   public static void restrict(Path folder) throws IOException {
     try {
       if (!Files.isSymbolicLink(folder) && !Files.getPosixFilePermissions(folder).equals(FOLDER)) {
         Files.setPosixFilePermissions(folder, FOLDER);
       }
     } catch (FileSystemException _) {
-      // Some shares have no modes, and only a folder's owner may change them.
+      // Some network file systems have no permission bits, and only a directory's owner may change
+      // them.
     }
   }
 
-  /** Makes the folder's entries durable. */
+  /** Makes the directory's entries durable. */
   public static void sync(Path folder) throws IOException {
     try (FileChannel channel = FileChannel.open(folder)) {
       channel.force(true);

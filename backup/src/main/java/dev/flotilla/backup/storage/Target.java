@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A store of named objects. Names are relative and separated by {@code /}. Several threads may call
- * it at once. Every call ends within a bounded time. {@link TargetException} names the failures
- * that callers tell apart.
+ * A backup storage location, such as a directory or a bucket, that holds named objects. Names are
+ * relative paths separated by {@code /}. Implementations are thread-safe, and every call ends
+ * within a bounded time. Failures that callers need to distinguish are thrown as {@link
+ * TargetException}.
  */
 public interface Target extends AutoCloseable {
   int MAX_OBJECT_BYTES = 64 << 20;
@@ -15,8 +16,8 @@ public interface Target extends AutoCloseable {
   /**
    * An object's name and its size in bytes.
    *
-   * @param archiveClass its storage class, if that cannot be read at once; else empty
-   * @param thawed whether somebody has made it readable for some days
+   * @param archiveClass the object's storage class if it is in cold storage, otherwise empty
+   * @param thawed whether the object has been restored from cold storage for a limited time
    */
   record Listed(String name, long size, String archiveClass, boolean thawed) {
     public Listed(String name, long size) {
@@ -27,31 +28,31 @@ public interface Target extends AutoCloseable {
       this(name, size, archiveClass, false);
     }
 
-    /** Whether a read would fail now. */
+    /** Returns whether the object is currently unreadable because it is in cold storage. */
     public boolean isArchived() {
       return !archiveClass.isEmpty() && !thawed;
     }
   }
 
-  /** Stores or replaces an object: whole or not at all, and durable on return. */
+  /** Stores or replaces an object atomically. The object is durable when this method returns. */
   void put(String name, byte[] content) throws IOException;
 
-  /** Empty when there is no such object. */
+  /** Returns an object's content, or empty if there is no such object. */
   Optional<byte[]> get(String name) throws IOException;
 
-  /** Whether the object is certainly there. */
+  /** Returns true only if the object is known to exist. */
   default boolean has(String name) throws IOException {
     return get(name).isPresent();
   }
 
   /**
-   * All objects below a folder, at any depth, in the order of their names.
+   * Lists all objects under a prefix, at any depth, sorted by name.
    *
-   * @param folder ends with {@code /}; empty for the whole target
+   * @param folder a prefix that ends with {@code /}, or an empty string for the whole target
    */
   List<Listed> list(String folder) throws IOException;
 
-  /** The names of the folders at the top that may hold objects, without listing those. */
+  /** Returns the names of the top-level directories that may contain objects. */
   default List<String> folders() throws IOException {
     return list("").stream()
         .map(Listed::name)
@@ -61,13 +62,13 @@ public interface Target extends AutoCloseable {
         .toList();
   }
 
-  /** Deletes an object, if it exists; durable on return. */
+  /** Durably deletes an object, if it exists. */
   void delete(String name) throws IOException;
 
-  /** The folder or URL as it was named, for messages. */
+  /** Returns the directory or URL as the operator specified it, for messages. */
   String location();
 
-  /** Where the objects really are: the folder without links, or the URL with its server. */
+  /** Returns the directory with symbolic links resolved, or the URL together with its endpoint. */
   default String place() {
     return location();
   }

@@ -3,16 +3,19 @@ package dev.flotilla.backup.storage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A failure of a target that callers treat in a way of its own. Any other is an IOException. */
+/**
+ * A failure of a {@link Target} (backup storage location) that callers handle specially. All other
+ * failures are plain {@link IOException}s.
+ */
 public final class TargetException extends IOException {
   public enum Kind {
-    /** An error of the server, throttling, a reset or a stall. The same call may soon succeed. */
+    /** A server error, throttling, a connection reset or a timeout. A retry may succeed. */
     PASSING,
-    /** The server has never answered, so its address is most likely wrong. */
+    /** The server has never responded, so its address is most likely wrong. */
     UNREACHED,
     /** The target does not let this object be replaced or deleted. */
     PROTECTED,
-    /** The object is in a storage class that cannot be read at once. */
+    /** The object is in a cold storage class and cannot be read immediately. */
     ARCHIVED,
     /** A bucket has reached its quota. */
     FULL

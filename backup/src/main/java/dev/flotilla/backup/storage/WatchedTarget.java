@@ -9,11 +9,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Notices that a target has been emptied or replaced, as when a disk is unmounted from its folder,
- * and fails until the objects are back. A write would succeed there, but continue nothing.
+ * A decorator that detects when a {@link Target} (backup storage location) has been emptied or
+ * replaced, as when its disk is unmounted, and fails until the objects are back. Writes to the
+ * empty location would succeed, but be useless without the earlier objects.
  *
- * <p>It remembers a few objects, and looks for one of them around each write. The loss of single
- * objects is not its concern.
+ * <p>The decorator remembers a few objects as sentinels, and checks that one exists before and
+ * after each write. The loss of individual objects is not detected.
  */
 public final class WatchedTarget implements Target {
   private static final int MAX_WITNESSES = 4;
@@ -21,13 +22,16 @@ public final class WatchedTarget implements Target {
 
   private final Target target;
 
-  /** Objects that were in the right target, the newest last. */
+  /** The objects that are known to have been in the original target, newest last. */
   private final SequencedSet<String> witnesses = new LinkedHashSet<>();
 
-  /** Objects that prove nothing, because their writes may have gone into the empty target. */
+  /**
+   * The objects that cannot serve as sentinels, because they may have been written to the empty
+   * location.
+   */
   private final SequencedSet<String> doubtful = new LinkedHashSet<>();
 
-  /** The folders at the top that have had a witness. */
+  /** The top-level directories that have contained a sentinel. */
   private final SortedSet<String> folders = new TreeSet<>();
 
   public WatchedTarget(Target target) {
@@ -93,7 +97,7 @@ public final class WatchedTarget implements Target {
         return;
       }
     }
-    if (isWitness(witness.get())) { // else this writer has deleted it meanwhile
+    if (isWitness(witness.get())) { // Otherwise this writer has deleted the sentinel concurrently.
       throw new IOException(
           "its objects have vanished, as after an unmount. Put them back, or stop the command"
               + " and begin anew with `flotilla backup create`");

@@ -1,4 +1,4 @@
-/** Where backups are stored: named objects in a folder or a bucket. */
+/** The object storage abstraction for backups: named objects in a directory or a bucket. */
 @NullMarked
 package dev.flotilla.backup.storage;
 

@@ -26,20 +26,24 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads every object that a restore may need, and follows each group's log from each checkpoint to
- * the archive's end. It goes on after damage, so that one run names all of it.
+ * Verifies the backups of a set of generations (timelines of a cluster). Reads every object that a
+ * restore may need, and checks that each group's log is contiguous from each checkpoint to the end
+ * of its chain (gap-free run of segments). Verification continues after damage, so that one run
+ * reports all of it.
  */
 public final class ArchiveVerifier {
-  /** A further check of a point whose objects are intact, such as replaying it. */
+  /** An additional check, such as a replay, of a restore point whose objects are intact. */
   public interface PointCheck {
-    /** Returns what is wrong with the point's content. */
+    /** Returns the problems found in the point's content. */
     List<String> check(RestorePoint point) throws IOException;
   }
 
   /**
-   * @param problems each names its object
-   * @param affected ids of the backups that cannot be restored, or not with all of their log
-   * @param generations with the damage that was found
+   * The result of a verification.
+   *
+   * @param problems the error messages, each naming its object
+   * @param affected the ids of the backups that cannot be restored, or not with all of their log
+   * @param generations the generations, annotated with the damage that was found
    */
   public record Findings(
       int backups,
@@ -53,7 +57,10 @@ public final class ArchiveVerifier {
   private final Set<String> problems = new LinkedHashSet<>();
   private final SortedSet<String> affected = new TreeSet<>();
 
-  /** By the object's name. A backup that is wrong as a whole stands under its manifest's. */
+  /**
+   * The damage by object name. A problem with a backup as a whole is recorded under its manifest's
+   * name.
+   */
   private final Map<String, ArchiveException> damage = new HashMap<>();
 
   private ArchiveVerifier(Archive archive, ProgressMeter progress) {
@@ -62,7 +69,9 @@ public final class ArchiveVerifier {
   }
 
   /**
-   * @param deep null to check only the objects and the log's continuity
+   * Verifies the given generations.
+   *
+   * @param deep an additional check, or null to check only the objects and the log's continuity
    */
   public static Findings verify(
       Archive archive,
@@ -147,7 +156,9 @@ public final class ArchiveVerifier {
     return bytes;
   }
 
-  /** A backup with its log, as far as no later backup of the chain takes over. */
+  /**
+   * Returns the restore point for a backup and its log, up to the next backup of the same chain.
+   */
   private RestorePoint pointOf(Generation generation, BackupManifest backup) throws IOException {
     Optional<BackupManifest> next =
         generation.backups().stream()
@@ -175,7 +186,7 @@ public final class ArchiveVerifier {
   private boolean followLog(Generation generation, RestorePoint point) throws IOException {
     try {
       archive.readLog(point, point.groups(), progress, _ -> {});
-      // A group that was removed since is still needed for the backup's own cut.
+      // A group that was removed later is still needed to restore to the time of the backup itself.
       if (!point.groups().containsAll(point.backup().getGroupsList())) {
         RestorePoint own = archive.endOf(generation, point.backup(), List.of());
         archive.readLog(own, own.groups(), ProgressMeter.silent(), _ -> {});
@@ -201,7 +212,7 @@ public final class ArchiveVerifier {
     return false;
   }
 
-  /** Returns the names of those that are missing or damaged. */
+  /** Reads the objects, and returns the names of the missing or damaged ones. */
   private Set<String> readObjects(Generation generation, List<ObjectReference> objects)
       throws IOException {
     Set<String> damaged = new HashSet<>();

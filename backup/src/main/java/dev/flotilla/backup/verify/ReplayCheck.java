@@ -9,7 +9,10 @@ import dev.flotilla.backup.replay.Workspace;
 import java.io.IOException;
 import java.util.List;
 
-/** Replays a point through the state machines, compares their hashes, and audits every record. */
+/**
+ * Verifies a restore point by replaying it through the state machines, comparing their hashes with
+ * the recorded ones, and checking every record against the hashes, counts and indexes.
+ */
 public record ReplayCheck(Archive archive, Workspace workspace, ProgressMeter progress)
     implements ArchiveVerifier.PointCheck {
 

@@ -1,4 +1,4 @@
-/** Checks that everything in a target can be restored. */
+/** Backup verification: checks that all stored backups and archived logs can be restored. */
 @NullMarked
 package dev.flotilla.backup.verify;
 

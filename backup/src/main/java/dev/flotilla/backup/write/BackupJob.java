@@ -30,11 +30,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Takes one backup: a checkpoint of each group, a cut, the log between them, and the manifest. The
- * nodes must keep that log, so it is copied first; the checkpoints may then take hours.
+ * Takes one backup into the current generation (timeline of the cluster). A backup consists of a
+ * checkpoint of each group, a later cut (a consistent set of log positions, one per group), the log
+ * between the two, and a manifest. The nodes must retain that log until it is copied, so it is
+ * copied first; copying the checkpoints may then take hours.
  */
 public final class BackupJob {
-  /** The size that objects aim at. It bounds the memory, and what a changed file sends again. */
+  /**
+   * The preferred object size, which bounds memory use and is the unit in which a changed file is
+   * uploaded again.
+   */
   public static final int OBJECT_BYTES = 8 << 20;
 
   public static final int PAGE_BYTES = 1 << 20;
@@ -43,16 +48,21 @@ public final class BackupJob {
   private static final int MAX_CUTS = 10;
   private static final int MAX_EMPTY_PAGES = 100;
 
-  /** What a backup needs from the log archive beside it, if there is one. */
+  /** Coordinates a backup with continuous log archiving, if that is running. */
   public interface LogArchive {
-    /** Called before the checkpoints. Until {@link #release}, the nodes must keep their logs. */
+    /**
+     * Makes the nodes retain their logs until {@link #release}. Called before the checkpoints are
+     * taken.
+     */
     void hold() throws IOException;
 
     Cut cut() throws SourceException;
 
     void release() throws IOException;
 
-    /** Names the chain that continues this backup, if one does. */
+    /**
+     * Records in the manifest which chain of archived log segments continues this backup, if any.
+     */
     void attach(BackupManifest.Builder manifest);
 
     /** Called when the backup is complete. */
@@ -60,8 +70,10 @@ public final class BackupJob {
   }
 
   /**
-   * @param bytes of all objects that the backup names
-   * @param sentBytes of those that the target did not have
+   * The result of a backup.
+   *
+   * @param bytes the size of all objects that the backup references
+   * @param sentBytes the size of the objects that had to be uploaded
    */
   public record Result(BackupManifest manifest, long bytes, long sentBytes) {}
 
@@ -70,11 +82,13 @@ public final class BackupJob {
   private final ProgressMeter progress;
   private final boolean readBack;
 
-  /** Whether the attempt has its cut, and depends on the single nodes that keep its checkpoints. */
+  /** Whether the attempt is copying checkpoints, each of which is available from only one node. */
   private boolean copying;
 
   /**
-   * @param readBack whether objects that the target has are checked before the backup shares them
+   * Creates a backup job.
+   *
+   * @param readBack whether already stored objects are verified before the backup reuses them
    */
   public BackupJob(
       WriterSession session, LogArchive log, ProgressMeter progress, boolean readBack) {
@@ -84,12 +98,17 @@ public final class BackupJob {
     this.readBack = readBack;
   }
 
-  /** A backup without a log archive, as {@code backup create} takes it. */
+  /**
+   * Creates a job for a standalone backup without log archiving, as taken by {@code backup create}.
+   */
   public BackupJob(WriterSession session, ProgressMeter progress, boolean readBack) {
     this(session, new NoLogArchive(session), progress, readBack);
   }
 
-  /** Begins again when a node dies, restarts, compacts its log or loses a group meanwhile. */
+  /**
+   * Takes the backup. Starts over if a node dies, restarts, compacts its log or loses a group in
+   * the meantime.
+   */
   public Result run() throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -127,7 +146,7 @@ public final class BackupJob {
         copyFiles(manifest, checkpoints, upload);
         copying = false;
       } catch (ArchiveException e) {
-        // What was sent stays for the repeat, unless it leaves the log archive no room.
+        // Uploaded objects are kept for the retry, unless they leave no space for the log archive.
         if (e.isFull()) {
           DiskFiles.closeAfter(e, upload::undo);
           DiskFiles.closeAfter(e, markers::clear);
@@ -184,7 +203,10 @@ public final class BackupJob {
     return manifest;
   }
 
-  /** The first cut tells the groups, and ends the backup early when one has no leader. */
+  /**
+   * Checkpoints every group, and returns a cut taken afterwards. An initial cut identifies the
+   * groups, and fails early if a group has no leader.
+   */
   private Cut checkpointsAndCut(Generation found, Map<Integer, SourceCheckpoint> checkpoints)
       throws IOException {
     for (int cuts = 0; cuts < MAX_CUTS; cuts++) {
@@ -212,6 +234,10 @@ public final class BackupJob {
         SourceException.Reason.UNAVAILABLE, "New groups appear faster than a backup can follow.");
   }
 
+  /**
+   * Returns the node that supplied the group's previous checkpoint, whose files may be reusable, or
+   * 0 if there is none.
+   */
   private static int lastNode(Generation found, int group) {
     return found.backups().reversed().stream()
         .flatMap(backup -> backup.getGroupsList().stream())
@@ -221,7 +247,10 @@ public final class BackupJob {
         .orElse(0);
   }
 
-  /** The group's time stands still after a clock was ahead, so two cuts may have one label. */
+  /**
+   * Returns an unused backup id. Two cuts may have the same timestamp, because the cluster's clock
+   * stalls after a node's clock was ahead.
+   */
   private static String freeId(Generation found, long labelMillis) {
     Set<String> taken = found.backupIds();
     long millis = labelMillis;
@@ -279,7 +308,7 @@ public final class BackupJob {
         items.add(new Item(turn++, group, checkpoint, part));
       }
     }
-    // The groups take turns, because a connection to one distant node carries only so much.
+    // Interleave the groups, because a connection to one distant node has limited throughput.
     items.sort(Comparator.comparingInt(Item::turn));
     progress.begin(
         "copying checkpoints", items.stream().mapToLong(item -> item.part().length()).sum());

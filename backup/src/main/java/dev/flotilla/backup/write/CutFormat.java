@@ -5,7 +5,10 @@ import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.source.v1.Cut;
 import dev.flotilla.proto.source.v1.CutGroup;
 
-/** Converts a cut of the nodes to the archive's format. */
+/**
+ * Converts a cut (a consistent set of log positions, one per group) from the nodes' wire format to
+ * the backup storage format.
+ */
 public final class CutFormat {
   private CutFormat() {}
 

@@ -20,9 +20,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Deletes from one generation as far as the target allows, and notes what has really gone. */
+/**
+ * Executes the deletions of a pruning run in one generation (timeline of the cluster), and records
+ * which succeeded and which the storage rejected.
+ */
 final class Deletion {
-  /** A bucket may lock millions of objects, so a folder is left after so many refusals in a row. */
+  /**
+   * The number of consecutive rejections after which the rest of a directory is skipped, because a
+   * bucket may have millions of locked objects.
+   */
   private static final int MAX_REFUSALS = 20;
 
   private final WriterSession session;
@@ -45,7 +51,7 @@ final class Deletion {
     return failures;
   }
 
-  /** Returns the ids of those that have gone. */
+  /** Deletes backup manifests, and returns the ids of the backups that were deleted. */
   SortedSet<String> deleteManifests(SortedSet<String> ids) throws IOException {
     SortedSet<String> gone = new TreeSet<>();
     for (String id : ids) {
@@ -72,7 +78,8 @@ final class Deletion {
       }
       for (Map<StoredSegment, List<Target.Listed>> chain : merges) {
         for (var merge : chain.entrySet()) {
-          // Locks end in the order of age, so later segments are locked too.
+          // Object locks expire in order of age, so after one rejection the later segments are
+          // locked too.
           if (isIntact(merge.getKey()) && !deleteAll(merge.getValue())) {
             break;
           }
@@ -83,7 +90,10 @@ final class Deletion {
     }
   }
 
-  /** Takes out the segments that go because a merged one stays, by that one. */
+  /**
+   * Removes from {@code objects} the log segments that a retained merged segment replaces, and
+   * returns them grouped by that merged segment.
+   */
   private static Map<StoredSegment, List<Target.Listed>> takeOriginals(
       LogChainListing chain, Map<String, Target.Listed> objects) {
     NavigableMap<Long, StoredSegment> byFirst = new TreeMap<>();
@@ -100,7 +110,10 @@ final class Deletion {
     return originals;
   }
 
-  /** A merged segment is about to become the only copy. If it is damaged, it goes instead. */
+  /**
+   * Returns whether a merged segment, which is about to become the only copy, is intact. A damaged
+   * one is deleted instead of its originals, if those are complete.
+   */
   private boolean isIntact(StoredSegment merged) throws IOException {
     try {
       var _ = session.archive().store().get(merged.name().object());
@@ -119,7 +132,7 @@ final class Deletion {
     }
   }
 
-  /** Returns whether the target has let them all go. */
+  /** Deletes the objects, and returns whether all deletions succeeded. */
   private boolean deleteAll(List<Target.Listed> objects) throws IOException {
     record Attempt(boolean made, Optional<ArchiveException> refusal) {}
     int before = failures.size();
@@ -146,7 +159,7 @@ final class Deletion {
     return failures.size() == before;
   }
 
-  /** Returns the target's refusal. */
+  /** Deletes an object, and returns the failure if the object is protected. */
   private Optional<ArchiveException> delete(String name) throws IOException {
     try {
       session.delete(name);

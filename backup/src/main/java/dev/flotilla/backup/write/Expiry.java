@@ -12,8 +12,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides which backups go for their age. An old backup goes only if it has a successor: a later
- * one that restores all that is still promised, and that was read back and found whole.
+ * Decides which backups of a generation (timeline of the cluster) have expired. A backup older than
+ * the retention period expires only if it has a successor: a later backup that covers all its
+ * restorable times within that period, and that has been read and verified.
  */
 final class Expiry {
   private final Generation found;
@@ -45,7 +46,7 @@ final class Expiry {
     return expired;
   }
 
-  /** Old backups that stay only because their successors are not whole. */
+  /** Returns the old backups that are kept only because none of their successors is intact. */
   SortedSet<String> spared() {
     return spared;
   }
@@ -63,7 +64,8 @@ final class Expiry {
         found.backups().reversed().stream()
             .filter(it -> !expired.contains(it.getId()) && ages.isLater(it.getId(), id))
             .filter(it -> !reachesPeriod || isOld(it.getId()))
-            // A log may have gone on after a backup that stands alone.
+            // A standalone backup has no archived log, so it cannot replace a backup whose log
+            // extends past it.
             .filter(it ->
                 !it.getChain().isEmpty()
                     || reach <= it.getCut().getMillis()
@@ -76,7 +78,10 @@ final class Expiry {
     }
   }
 
-  /** A segment that seems to be missing may only be missing from the listing. */
+  /**
+   * Returns whether a backup's log may extend into the retention period. A log with a missing
+   * segment is assumed to, because the segment may only be missing from the listing.
+   */
   private boolean reachesPeriod(BackupManifest backup, long reach) {
     long logMillis = reach - backup.getCut().getMillis();
     return ages.age(backup.getId()) - logMillis <= keepMillis

@@ -17,16 +17,26 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Keeps a generation's inventory, and through it notices another writer that no lease has kept out,
- * because it belongs to a copy of the cluster. The one that began later goes on. Thread-safe.
+ * Maintains the inventory of a generation (timeline of the cluster): the catalog of the backups and
+ * logs that must exist in backup storage. The inventory is either one object that is overwritten,
+ * or a series of numbered objects plus a format marker under the unnumbered name.
+ *
+ * <p>The inventory also identifies its writer. This detects a writer that belongs to a clone of the
+ * cluster, which the lease cannot exclude; the writer that started later wins. Thread-safe.
  */
 final class InventoryWriter {
-  /** A numbered inventory is one more object, so the log's end is entered only this often. */
+  /**
+   * The minimum interval between deferred updates, such as the end of the log, because each update
+   * of a numbered inventory creates an object.
+   */
   private static final Duration LOG_END_EVERY = Duration.ofMinutes(1);
 
   private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
 
-  /** Where deleting was refused for long, the old inventories go a few at a time. */
+  /**
+   * The maximum number of old inventories deleted per write. A backlog builds up while the storage
+   * rejects deletions.
+   */
   private static final int MAX_DELETES = 100;
 
   private final ObjectStore store;
@@ -37,7 +47,7 @@ final class InventoryWriter {
   /** The numbered inventories that may exist, oldest first. */
   private final Deque<Long> numbers;
 
-  /** What the target had when it was last read or written. */
+  /** The inventory as last read from or written to the storage. */
   private Inventory stored;
 
   private Inventory wanted;
@@ -50,7 +60,9 @@ final class InventoryWriter {
   private long checkedNanos;
 
   /**
-   * @param own what this writer's inventories have, with the backups and chains that were found
+   * Creates a writer.
+   *
+   * @param own the initial inventory: this writer's identity, plus the existing backups and logs
    */
   InventoryWriter(
       ObjectStore store,
@@ -74,12 +86,15 @@ final class InventoryWriter {
     checkedNanos = writtenNanos;
   }
 
-  /** From now on no object is replaced, and release 0.3 refuses the generation. Never waits. */
+  /**
+   * Switches to numbered inventories, which overwrite no object and make release 0.3 reject the
+   * generation. Never blocks.
+   */
   void useNumbers() {
     numbered = true;
   }
 
-  /** Comes before each put: the inventory must name this writer, and no later one. */
+  /** Ensures that the inventory names this writer and not a later one. Called before each put. */
   synchronized void claim() throws IOException {
     if (stored.getWriterToken() != wanted.getWriterToken()
         || stored.getWriterSinceMillis() != wanted.getWriterSinceMillis()) {
@@ -95,7 +110,10 @@ final class InventoryWriter {
     }
   }
 
-  /** Stores a change, and those that have waited. If it fails, the change is not made. */
+  /**
+   * Stores a change, together with any deferred changes. If the write fails, the change is
+   * discarded.
+   */
   synchronized void change(Consumer<Inventory.Builder> change) throws IOException {
     Inventory.Builder next = wanted.toBuilder();
     change.accept(next);
@@ -105,7 +123,10 @@ final class InventoryWriter {
     }
   }
 
-  /** Like {@link #change}, but a numbered inventory may get it up to a minute later. */
+  /**
+   * Applies a change like {@link #change}, but may defer writing a numbered inventory by up to a
+   * minute.
+   */
   synchronized void changeSoon(Consumer<Inventory.Builder> change) throws IOException {
     Inventory.Builder next = wanted.toBuilder();
     change.accept(next);
@@ -121,7 +142,7 @@ final class InventoryWriter {
 
   private void write(Inventory next) throws IOException {
     check();
-    isCertain = false; // a write that fails may still have stored it
+    isCertain = false; // a failed write may still take effect
     if (numbered) {
       writeNumbered(next);
     } else {
@@ -150,11 +171,12 @@ final class InventoryWriter {
   }
 
   private void writeNumbered(Inventory next) throws IOException {
-    // The marker is a new generation's first object, but must not replace its only inventory.
+    // A new generation gets the marker first. An existing one gets it last, so that the marker does
+    // not overwrite its only inventory.
     if (stored.getLease().isEmpty()) {
       writeMarker();
     }
-    // Even a failed write uses up its number, because the next one may have other content.
+    // Even a failed write consumes its number, because the next write may have different content.
     long number = ++lastNumber;
     try {
       var _ = store.put(ObjectNames.inventory(generation, number), next.toByteArray(), permit);
@@ -176,7 +198,8 @@ final class InventoryWriter {
             StoredInventory.marker(wanted.getCluster()).toByteArray(),
             permit);
       } catch (ArchiveException e) {
-        // Release 0.3 then reads an old inventory, and still refuses to restore a later level.
+        // Without the marker, release 0.3 reads a stale inventory, but still refuses to restore
+        // data in a newer format.
         if (e.reason() != Reason.PROTECTED) {
           throw e;
         }
@@ -191,14 +214,14 @@ final class InventoryWriter {
         store.delete(ObjectNames.inventory(generation, numbers.getFirst()), permit);
         numbers.removeFirst();
       } catch (ArchiveException e) {
-        // They do no harm, and pruning reports a target that deletes nothing.
+        // Old inventories are harmless, and pruning reports storage that rejects deletions.
         mayDelete = e.reason() != Reason.PROTECTED;
         return;
       }
     }
   }
 
-  /** Deletes the inventory, because a full target has no room for a correct one. */
+  /** Deletes the inventory. Used when the storage is too full for an updated one. */
   synchronized void discard() throws IOException {
     isCertain = false;
     if (numbers.isEmpty()) {

@@ -6,7 +6,9 @@ import dev.flotilla.proto.source.v1.ArchiveProgress;
 import dev.flotilla.proto.source.v1.Cut;
 
 /**
- * For a backup that stands alone: the nodes keep their logs only until it has its cut's entries.
+ * Controls log retention for a standalone backup, which has no continuous log archiving. The nodes
+ * retain their logs only until the backup has copied the entries up to its cut (a consistent set of
+ * log positions, one per group).
  */
 final class NoLogArchive implements BackupJob.LogArchive {
   private final WriterSession session;

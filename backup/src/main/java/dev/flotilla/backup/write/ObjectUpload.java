@@ -20,7 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Stores the objects of one backup, apart from those that the target has. Thread-safe. */
+/**
+ * Uploads the content-addressed objects of one backup, skipping those that the current generation
+ * (timeline of the cluster) already has in backup storage. Thread-safe.
+ */
 final class ObjectUpload {
   private final WriterSession session;
   private final ObjectStore store;
@@ -28,21 +31,26 @@ final class ObjectUpload {
   private final boolean readBack;
   private final Map<String, Target.Listed> existing = new HashMap<>();
 
-  /** By the usual name of each content that this backup sends: it fails unless all arrive. */
+  /**
+   * The uploads of this backup, by default object name. The backup fails unless all of them
+   * succeed.
+   */
   private final Map<String, Claim> claims = new ConcurrentHashMap<>();
 
-  /** Whether the target has refused to replace an object. */
+  /** Whether the storage has refused to overwrite an object. */
   private volatile boolean writeOnce;
 
   private final AtomicLong sentBytes = new AtomicLong();
 
-  /** Its lock is held while the content is sent. */
+  /** The upload of one distinct content. Its monitor is held while the content is sent. */
   private static final class Claim {
     @Nullable ObjectReference sent;
   }
 
   /**
-   * @param readBack whether an object is read and checked before a backup relies on it
+   * Creates an instance.
+   *
+   * @param readBack whether an existing object is read and verified before the backup reuses it
    */
   ObjectUpload(WriterSession session, Generation found, boolean readBack) {
     this.session = session;
@@ -54,7 +62,10 @@ final class ObjectUpload {
         .forEach(object -> existing.put(object.name().substring(folder.length()), object));
   }
 
-  /** Reads a part from its node only if the target lacks it. */
+  /**
+   * Stores a chunk of a checkpoint file. The chunk is fetched from its node only if it is not
+   * stored yet.
+   */
   ObjectReference store(SourceCheckpoint checkpoint, SourceCheckpoint.Part part)
       throws IOException {
     if (!existing.isEmpty()) {
@@ -90,13 +101,19 @@ final class ObjectUpload {
     return Optional.empty();
   }
 
-  /** For content whose name is taken by a useless object that cannot be replaced. */
+  /**
+   * Derives an alternative name for content whose name is taken by an unusable object that cannot
+   * be overwritten.
+   */
   private ObjectReference underNextName(ObjectReference taken) {
     byte[] seed = ("the name after " + taken.getName()).getBytes(StandardCharsets.US_ASCII);
     return taken.toBuilder().setName(store.reference(seed).getName()).build();
   }
 
-  /** A damaged or archived object is written again, which also repairs the earlier backups. */
+  /**
+   * Returns whether an existing object can be reused. An object that is damaged or in cold storage
+   * is uploaded again, which also repairs earlier backups.
+   */
   private boolean isIntact(ObjectReference reference) throws ArchiveException {
     if (!Objects.requireNonNull(existing.get(reference.getName())).archiveClass().isEmpty()) {
       return false;
@@ -128,7 +145,9 @@ final class ObjectUpload {
 
   private boolean tryPut(ObjectReference reference, byte[] content) throws IOException {
     Target.Listed there = existing.get(reference.getName());
-    // If the put were refused, a thawed object would pass for its result, and freeze again later.
+    // Avoid the name of an object that is temporarily restored from cold storage. A rejected put
+    // would find matching content and count as a success, but the object would become unreadable
+    // again.
     if (there != null && (writeOnce || there.thawed())) {
       return false;
     }
@@ -152,7 +171,10 @@ final class ObjectUpload {
     return sentBytes.get();
   }
 
-  /** Deletes what this backup has added. No manifest may name it yet. */
+  /**
+   * Deletes the objects that this backup has added. Must be called before any manifest references
+   * them.
+   */
   void undo() throws IOException {
     for (Claim claim : new TreeMap<>(claims).values()) {
       if (claim.sent != null && !existing.containsKey(claim.sent.getName())) {

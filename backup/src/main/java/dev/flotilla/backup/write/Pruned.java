@@ -8,12 +8,15 @@ import java.util.Map;
 import java.util.SortedSet;
 
 /**
- * What pruning has deleted, or in a dry run would delete, and what it had to leave.
+ * The backups and objects that pruning has deleted, or would delete in a dry run, and what it had
+ * to keep.
  *
- * @param unreadable ids of kept backups whose manifest cannot be read, so that no object went
- * @param spared ids of old backups that stay because no later one is whole
- * @param damage the bad objects that it has met, by name
- * @param failures deletions that the target has refused, and merged segments that were damaged
+ * @param unreadable the ids of kept backups whose manifest is unreadable, which prevents deleting
+ *     any object
+ * @param spared the ids of old backups that are kept because no later backup is intact
+ * @param damage the unreadable objects that pruning found, by name
+ * @param failures the deletions that the storage rejected, and the merged log segments that were
+ *     damaged
  */
 public record Pruned(
     SortedSet<String> backups,
@@ -27,7 +30,7 @@ public record Pruned(
     return objects.stream().mapToLong(Target.Listed::size).sum();
   }
 
-  /** Why the job is not wholly done, as lines for operators. */
+  /** Returns messages for operators that explain why pruning was incomplete. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
     if (!unreadable.isEmpty()) {

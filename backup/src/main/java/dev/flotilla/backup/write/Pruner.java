@@ -21,14 +21,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Deletes what a target need not keep, once it has read a backup that remains and found it whole.
- * Age deletes only from the writer's own generation: another one may belong to a cluster that still
- * runs, or be the last copy from before a restore.
+ * Deletes expired backups and logs from a target (backup storage location), after verifying that an
+ * intact backup remains. They are first removed from the inventory, the catalog of what must exist.
+ * Expiry applies only to the writer's own generation (timeline of the cluster), because another
+ * generation may belong to a cluster that is still running, or be the last copy from before a
+ * restore.
  */
 public final class Pruner {
   private static final String WAY_OUT = ", or add --allow-last to delete it all the same";
 
-  /** How far back every time stays restorable. */
+  /** Determines how far back every point in time stays restorable. */
   public interface Period {
     long millis(Generation found, long groupMillis);
   }
@@ -43,25 +45,35 @@ public final class Pruner {
     this.dryRun = dryRun;
   }
 
-  /** Keeps every restorable time of this period, and the newest backup that is whole. */
+  /**
+   * Prunes the target, keeping every restorable time within the retention period, and the newest
+   * intact backup.
+   */
   public Pruned prune(Duration keep) throws IOException {
     return prune(keep, _ -> {});
   }
 
   /**
-   * @param cutOff hears the start of the period by the earlier clock, before anything is deleted
+   * Prunes with a fixed retention period.
+   *
+   * @param cutOff receives the start of the period, by the earlier of the cluster's and the local
+   *     clock, before anything is deleted
    */
   public Pruned prune(Duration keep, Consumer<Instant> cutOff) throws IOException {
     return prune((_, _) -> keep.toMillis(), () -> "", cutOff);
   }
 
   /**
-   * @param liveChain the chain that the service is extending
+   * Prunes with a computed retention period.
+   *
+   * @param liveChain supplies the chain (gap-free run of log segments) to which the backup service
+   *     is appending
    */
   public Pruned prune(Period period, Supplier<String> liveChain, Consumer<Instant> cutOff)
       throws IOException {
     Generation found = read();
-    // Asked after the listing, so that no chain and no cut in it is newer.
+    // Read the chain and the clocks after the listing, so that nothing in the listing is newer than
+    // they are.
     String chain = liveChain.get();
     long groupMillis = groupMillis();
     long clockMillis = session.clock().wallMillis();
@@ -80,7 +92,9 @@ public final class Pruner {
   }
 
   /**
-   * @param allowLast whether it goes even if no whole backup remains
+   * Deletes one backup, or another generation.
+   *
+   * @param allowLast whether to delete even if no intact backup would remain
    */
   public Pruned drop(String name, boolean allowLast) throws IOException {
     Generation own = read();
@@ -111,7 +125,10 @@ public final class Pruner {
     return session.source().record().getMetaMillis();
   }
 
-  /** What a missing manifest names would look unused, so its absence must be certain. */
+  /**
+   * Reads the generation, and fails if the listing omits an existing manifest, whose objects would
+   * appear unreferenced.
+   */
   private Generation read() throws ArchiveException {
     Generation found = session.read();
     String folder = ObjectNames.backups(found.name());
@@ -132,7 +149,10 @@ public final class Pruner {
   }
 
   /**
-   * @param refusal has a place for the qualification of the word "backup"
+   * Throws unless an intact backup other than {@code except} exists.
+   *
+   * @param refusal the error message, with a {@code %s} after the word "backup" for details of any
+   *     damage
    */
   private void requireWhole(Generation own, String except, String refusal) throws IOException {
     ReadBack readBack = new ReadBack(session.archive(), own, progress);
@@ -149,7 +169,10 @@ public final class Pruner {
         refusal.formatted("".equals(why) ? "" : " that may be whole (" + why + ")") + WAY_OUT);
   }
 
-  /** A restored copy may run beside its original, which has a lease of its own. */
+  /**
+   * Returns whether another cluster appears to be writing {@code other}. A restored cluster may run
+   * alongside the original, which holds a separate lease.
+   */
   private boolean isStillWritten(Generation other, Generation own) {
     long newest = other.newestMillis();
     return Math.abs(session.clock().wallMillis() - newest) < RestorableRange.MAX_CUT_DISTANCE_MILLIS
@@ -183,7 +206,8 @@ public final class Pruner {
           RetentionPlan all = RetentionPlan.without(found, ids, liveChain, marker);
           return found.hasInventory() ? all : all.onlyWhatItsBackupsName(found);
         };
-    // Without an inventory, only the listing says who shares an object. The next round has both.
+    // Without an inventory, only the listing shows which backups share an object. Defer deleting
+    // objects to the next run, which has both.
     Function<SortedSet<String>, RetentionPlan> careful =
         found.hasInventory() ? planner : planner.andThen(RetentionPlan::onlyManifests);
     RetentionPlan plan = planner.apply(expired);
@@ -200,17 +224,21 @@ public final class Pruner {
           || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
         throw e;
       }
-      // A full target has no room for a new inventory, and the old one would soon be wrong.
+      // A full target has no space for a new inventory, and the deletions would invalidate the old
+      // one.
       session.discardInventory();
       careful = planner;
     }
     Pruned pruned = delete(found, expired, spared, careful);
-    // This also enters again the backups that the target has not let go.
+    // This call also adds back the backups that the target refused to delete.
     session.withdraw(found, pruned.backups(), planner.apply(pruned.backups()).chains());
     return pruned;
   }
 
-  /** The cluster knows the newest backup, so that one needs no listing. */
+  /**
+   * Adds the newest backup reported to the cluster to the inventory, in case the listing omitted
+   * it.
+   */
   private void enterReportedBackup(Generation found) throws IOException {
     String id = ObjectNames.backupId(session.earlierProgress().getBackupMillis());
     if (!found.backupIds().contains(id)) {
@@ -230,7 +258,10 @@ public final class Pruner {
     return new Pruned(plan.backups(), plan.objects(), plan.unreadable(), spared, damage, List.of());
   }
 
-  /** A backup whose manifest stays keeps its objects, so those are chosen afterwards. */
+  /**
+   * Deletes the manifests, and only then selects the objects to delete, because a backup whose
+   * manifest could not be deleted must keep its objects.
+   */
   private Pruned delete(
       Generation found,
       SortedSet<String> backups,

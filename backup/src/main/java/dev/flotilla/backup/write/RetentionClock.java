@@ -10,18 +10,25 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 
 /**
- * How old backups are. The group's time and the command's clock each measure that against their own
- * reading at the backup's cut, and the lesser age counts. So one wrong clock makes nothing older.
+ * Computes the ages of the backups in a generation (timeline of the cluster) from two clocks: the
+ * cluster's, and the local clock of the backup process. Each clock is compared with its own reading
+ * at the time of the backup, and the smaller age is used. A single wrong clock therefore cannot
+ * expire a backup early.
  *
- * <p>A reading that lies in the future was wrong. The backup is then as old as the next one taken.
+ * <p>A reading in the future must have been wrong. Such a backup is considered as old as the next
+ * backup taken.
  */
 final class RetentionClock {
   /** A reading is in the future only if it is further ahead than small corrections explain. */
   private static final long TOLERANCE_MILLIS = 60_000;
 
   /**
-   * @param clock 0 when it was not recorded, or the manifest cannot be read
-   * @param position in the inventory, which has the order of entry
+   * The clock readings of one backup.
+   *
+   * @param label the cluster's clock
+   * @param clock the local clock, or 0 if it was not recorded or the manifest is unreadable
+   * @param position the index in the inventory, which lists backups in the order in which they were
+   *     added
    */
   private record Reading(String id, long label, long clock, int position) {}
 
@@ -29,7 +36,7 @@ final class RetentionClock {
   private final long groupMillis;
   private final long clockMillis;
 
-  /** Both clocks must have been read after the listing. */
+  /** Creates an instance. Both clocks must have been read after the generation was listed. */
   RetentionClock(Generation found, long groupMillis, long clockMillis) {
     this.groupMillis = groupMillis;
     this.clockMillis = clockMillis;
@@ -49,7 +56,7 @@ final class RetentionClock {
     }
   }
 
-  /** In milliseconds; 0 or less when a clock cannot tell. */
+  /** Returns a backup's age in milliseconds, or 0 or less if a clock cannot determine it. */
   long age(String id) {
     Reading backup = reading(id);
     long label =
@@ -61,12 +68,15 @@ final class RetentionClock {
     return Math.min(groupMillis - label, clockMillis - clock);
   }
 
-  /** Whether one backup was certainly taken after another. */
+  /** Returns whether {@code later} was definitely taken after {@code earlier}. */
   boolean isLater(String later, String earlier) {
     return isLater(reading(later), reading(earlier));
   }
 
-  /** The group's time never goes back, so such a label is of a history that was abandoned. */
+  /**
+   * Returns whether a cluster timestamp is in the future. The cluster's clock never goes back, so
+   * such a timestamp comes from a history that was rolled back.
+   */
   boolean isFuture(long label) {
     return label > groupMillis + TOLERANCE_MILLIS;
   }
@@ -91,7 +101,10 @@ final class RetentionClock {
     return backup.clock() > 0 && backup.clock() <= clockMillis + TOLERANCE_MILLIS;
   }
 
-  /** The least that a clock showed at a later backup, or now. */
+  /**
+   * Returns the lowest reading of a clock at any later backup, or {@code nowMillis} if that is
+   * lower.
+   */
   private long next(Reading backup, ToLongFunction<Reading> clock, long nowMillis) {
     return readings.values().stream()
         .filter(other -> isLater(other, backup))

@@ -18,13 +18,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What to delete from a generation, in the order of the fields.
+ * The items that pruning deletes from a generation (timeline of the cluster), in the order of the
+ * components.
  *
- * @param backups ids
- * @param chains that no backup needs any more
- * @param objects names of everything else that nothing needs
- * @param unreadable ids of kept backups whose manifest cannot be read. What they name is unknown,
- *     so no object of any backup is deleted
+ * @param backups the ids of the backups to delete
+ * @param chains the chains (gap-free runs of log segments) that no remaining backup needs
+ * @param objects all other unneeded objects
+ * @param unreadable the ids of kept backups whose manifest is unreadable. Their references are
+ *     unknown, so no object of any backup is deleted
  */
 record RetentionPlan(
     SortedSet<String> backups,
@@ -33,10 +34,11 @@ record RetentionPlan(
     SortedSet<String> unreadable) {
 
   /**
-   * Deletes these backups, and all that only they need.
+   * Returns a plan that deletes the expired backups, and everything that no other backup needs.
    *
-   * @param liveChain the chain that the service is extending; empty = none
-   * @param marker of an interrupted backup, whose objects no manifest names; empty = none
+   * @param liveChain the chain to which the backup service is appending, or empty if there is none
+   * @param marker the start marker of an interrupted backup, whose unreferenced objects must be
+   *     kept, or empty if there is none
    */
   static RetentionPlan without(
       Generation found, SortedSet<String> expired, String liveChain, String marker) {
@@ -75,7 +77,8 @@ record RetentionPlan(
       if (segment.isPresent()) {
         SegmentName it = segment.get();
         long end = found.chain(it.chain()).lastSequence();
-        // The service goes on after a chain's last segment, and may be writing the next one.
+        // Keep a chain's last segment, from which the service resumes, and the temporary file of
+        // the next one, which it may be writing.
         unused =
             chains.contains(it.chain())
                 || replaced.contains(it)
@@ -97,7 +100,10 @@ record RetentionPlan(
     return new RetentionPlan(expired, chains, objects, unreadable);
   }
 
-  /** Leaves all that a backup may need which neither the listing nor an inventory has shown. */
+  /**
+   * Returns a plan that deletes only objects referenced by known manifests. Other objects may
+   * belong to a backup that neither the listing nor the inventory (the stored catalog) has shown.
+   */
   RetentionPlan onlyWhatItsBackupsName(Generation found) {
     Set<String> named = namedObjects(found);
     List<Target.Listed> certain = objects.stream().filter(it -> named.contains(it.name())).toList();

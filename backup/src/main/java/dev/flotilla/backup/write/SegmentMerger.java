@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Merges small segments: one every five seconds would be six million objects a year. A merged
- * segment is never merged again, so no entry is written more than twice. The next pruning deletes
- * the originals, which gives a running restore time to read them.
+ * Merges small archived log segments, because one segment every five seconds would add up to six
+ * million objects per year. A merged segment is never merged again, so no entry is written more
+ * than twice. The originals are deleted by the next pruning run, which gives a running restore time
+ * to read them.
  */
 public final class SegmentMerger {
   private final WriterSession session;
@@ -24,7 +25,10 @@ public final class SegmentMerger {
     this.session = session;
   }
 
-  /** Returns the segments that it has found damaged, and left as they are. */
+  /**
+   * Merges the segments of a generation (timeline of the cluster). Returns the segments that were
+   * skipped because they are damaged.
+   */
   public List<SegmentName> merge(Generation found) throws IOException {
     List<SegmentName> damaged = new ArrayList<>();
     for (LogChainListing chain : found.chains().values()) {
@@ -35,7 +39,11 @@ public final class SegmentMerger {
     return damaged;
   }
 
-  /** A merged name shows only its first and last cut, so no gap may lie between them. */
+  /**
+   * Groups consecutive segments into runs to merge. A segment's name shows only the times of its
+   * first and last cut (consistent restore point), so a run must not span a gap in the restorable
+   * times.
+   */
   private static List<List<SegmentName>> runs(List<StoredSegment> segments) {
     List<List<SegmentName>> runs = new ArrayList<>();
     List<SegmentName> run = new ArrayList<>();

@@ -12,8 +12,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * {@code GENERATION/started/ID} says that a backup has begun to send files. No manifest names them
- * yet, and pruning leaves them alone so that the next attempt need not send them again.
+ * Manages the empty objects {@code GENERATION/started/ID}, which mark that a backup has begun to
+ * upload files to a generation (timeline of the cluster). No manifest references those files yet,
+ * but the marker makes pruning keep them, so that a retry need not upload them again.
  */
 final class StartMarkers {
   private static final Duration LIFETIME = Duration.ofDays(7);
@@ -28,7 +29,10 @@ final class StartMarkers {
     ids = idsIn(found);
   }
 
-  /** The marker that protects objects now: it is recent, and no backup was completed since. */
+  /**
+   * Returns the marker that currently protects unreferenced objects: a recent marker after which no
+   * backup has completed.
+   */
   static Optional<String> pending(Generation found, long groupMillis) {
     String oldest = ObjectNames.backupId(Math.max(0, groupMillis - LIFETIME.toMillis()));
     String newest = ObjectNames.backupId(groupMillis + LIFETIME.toMillis());
@@ -50,7 +54,10 @@ final class StartMarkers {
     return new TreeSet<>(ids);
   }
 
-  /** The first attempt's marker counts, so that failing attempts do not fill the target. */
+  /**
+   * Writes a marker, unless one is pending. Retries do not extend the protection, so that failing
+   * attempts cannot fill the storage.
+   */
   void start(String id) throws IOException {
     if (pending(found, ObjectNames.millisOf(id)).isEmpty()) {
       ids.add(id);
@@ -60,12 +67,12 @@ final class StartMarkers {
 
   void clear() throws IOException {
     try {
-      // Older ones are left only where deleting is refused.
+      // Delete only the newest marker. Older ones remain only if the storage rejects deletions.
       if (!ids.isEmpty()) {
         session.delete(ObjectNames.started(found.name()) + ids.getLast());
       }
     } catch (ArchiveException _) {
-      // A marker harms nothing, and pruning deletes it.
+      // A leftover marker is harmless, and pruning deletes it.
     }
   }
 }

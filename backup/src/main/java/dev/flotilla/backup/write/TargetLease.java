@@ -20,27 +20,37 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Takes the lease of a target. A path or URL does not tell which target it is: one has many
- * spellings, and two may have the same. So the inventory names the lease. A copy names it too, but
- * lacks what the lease's writers have reported since, and then gets a lease of its own.
+ * The writer lease of a target (backup storage location), which is stored in the cluster's metadata
+ * group. A path or URL cannot identify the lease, because one target has many spellings, and two
+ * targets may have the same one. So the lease's name is kept in the target's inventory (catalog). A
+ * copy of the target has the same name there, but lacks the restore points reported under the lease
+ * since, and then gets a separate lease.
  *
- * @param recordedName the name in the inventory; empty = there was none
- * @param sinceMillis the time of {@code meta} just before the lease was taken
- * @param wentBack whether the target has cuts that this cluster cannot have taken
+ * @param recordedName the lease name in the inventory, or empty if there was none
+ * @param sinceMillis the metadata group's time just before the lease was acquired
+ * @param wentBack whether the target has restore points unknown to this cluster, which shows that
+ *     the cluster was rolled back
  */
 record TargetLease(
     WriterLease lease, String name, String recordedName, long sinceMillis, boolean wentBack) {
-  /** A cluster's record has no more targets. */
+  /**
+   * The maximum number of lease names per location, which equals the number of targets that a
+   * cluster can record.
+   */
   private static final int MAX_NAMESAKES = 16;
 
-  /** The time of a node that has just lost the lead of {@code meta} may be a little off. */
+  /**
+   * Allows for the slightly inaccurate time of a node that has just lost the leadership of the
+   * metadata group.
+   */
   private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
 
   static TargetLease take(
       ClusterSource source, Archive archive, String writer, Predicate<String> isElsewhere)
       throws IOException {
-    // A writer reports a cut after it has stored it, and renews its lease before. So the target has
-    // all that the first record knows, and the second record covers all that the target has.
+    // A writer renews its lease, stores a restore point, and then reports it. So the target has
+    // everything that the record read before the listing reports, and the record read afterwards
+    // covers everything in the listing.
     BackupRecord before = source.record().getRecord();
     Generation own = archive.generation(ObjectNames.generation(before.getGeneration()));
     Generation known = own.objects().isEmpty() ? nearestAncestor(archive, before, own) : own;
@@ -54,12 +64,13 @@ record TargetLease(
     SourceException taken = null;
     for (String name : candidates(recorded, place)) {
       boolean ofAnother = reported(before, name) > Lineage.lastLabel(known);
-      // A target that was emptied, or put back from a copy, keeps its name.
+      // A target that was emptied, or rolled back to a copy, keeps its lease name.
       boolean namedHere =
           name.equals(place)
               || name.startsWith(place + " (")
               || name.equals(archive.store().location());
-      // A place that only looks different must not get past a writer, so that lease must be free.
+      // A different location may be an alias of this target, so its lease is skipped only if it is
+      // free or shows restore points that this target lacks.
       if (!namedHere && (ofAnother || (isFree(after, name) && isElsewhere.test(name)))) {
         continue;
       }
@@ -76,7 +87,11 @@ record TargetLease(
     throw Objects.requireNonNull(taken);
   }
 
-  /** A target keeps its lease when a generation begins. */
+  /**
+   * Returns the nearest stored ancestor of the current generation (timeline of the cluster),
+   * because a target keeps its lease across generations. Returns {@code own} if there is no
+   * ancestor, or its lease is unknown.
+   */
   private static Generation nearestAncestor(Archive archive, BackupRecord record, Generation own)
       throws IOException {
     Set<String> names = archive.generationNames();
@@ -103,7 +118,7 @@ record TargetLease(
     return target == null || target.getWriter().getExpiresAtMillis() <= reply.getMetaMillis();
   }
 
-  /** The newest label that the lease's writers have reported; 0 = none. */
+  /** Returns the newest restorable time reported under a lease, or 0 if there is none. */
   private static long reported(BackupRecord record, String name) {
     ArchiveProgress progress =
         record.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()).getProgress();

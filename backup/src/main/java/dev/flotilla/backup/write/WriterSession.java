@@ -32,12 +32,20 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 
-/** The one writer of a generation in a target, for as long as it has the lease. Thread-safe. */
+/**
+ * Exclusive write access, under a lease, to one generation (timeline of the cluster) in a target
+ * (backup storage location). The session also maintains the generation's inventory: the catalog of
+ * its backups and chains (gap-free runs of log segments). Restore points are cuts (consistent sets
+ * of log positions), whose timestamps are called labels. Thread-safe.
+ */
 public final class WriterSession implements AutoCloseable {
-  /** How long a killed writer keeps the next one waiting. */
+  /** The lease's TTL, which is how long a killed writer blocks the next one. */
   public static final Duration LEASE_TTL = Duration.ofSeconds(10);
 
-  /** In a report, in place of a label; 0 would mean that the last one still holds. */
+  /**
+   * The timestamp that a progress report uses when nothing is restorable, because 0 means
+   * unchanged.
+   */
   public static final long NOTHING_RESTORABLE = 1;
 
   private final ClusterSource source;
@@ -50,7 +58,10 @@ public final class WriterSession implements AutoCloseable {
   private final Descent descent;
   private final InventoryWriter inventory;
 
-  /** Shared by writes and reports, so that none arrives after the next generation has begun. */
+  /**
+   * Held in shared mode by writes and reports, so that none takes effect after the next generation
+   * has begun.
+   */
   private final ReadWriteLock use = new ReentrantReadWriteLock();
 
   private volatile boolean hasEnded;
@@ -94,11 +105,13 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Checks that the target belongs to this cluster and fits the key, and takes the lease. Writes
-   * nothing to the target. If the cluster {@linkplain #wentBack went back}, a generation begins.
+   * Checks that the target belongs to this cluster and matches the encryption key, and acquires the
+   * lease. Writes nothing to the target. Starts a new generation if the cluster {@linkplain
+   * #wentBack was rolled back}.
    *
-   * @param writer tells an operator who has the lease
-   * @throws SourceException {@code LEASE_TAKEN} at once when another writer has it
+   * @param writer a description of the lease holder, for operators
+   * @throws SourceException with {@code LEASE_TAKEN}, without waiting, if another writer holds the
+   *     lease
    */
   public static WriterSession open(
       ClusterSource source, Archive archive, String writer, Clock clock) throws IOException {
@@ -106,8 +119,10 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * @param isElsewhere whether a place is known to be another target than this one. A copy is then
-   *     told from its original even before that has gone on
+   * Opens a session that can distinguish a copied target from its original, even before the
+   * original has been written to again.
+   *
+   * @param isElsewhere tests whether a location is known to be a different target from this one
    */
   public static WriterSession open(
       ClusterSource source,
@@ -140,11 +155,11 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Ends this generation, because the cluster has turned out to be another history. It may be
-   * repeated after a failure.
+   * Ends this generation because the cluster's history has diverged from it. May be retried after a
+   * failure.
    *
-   * @return the writer of the next generation, which shares the lease; empty if the nodes are of
-   *     release 0.3 and begin none, so that this one goes on
+   * @return the session for the next generation, which shares the lease; or empty if the nodes run
+   *     release 0.3 and cannot start one, in which case this session continues
    */
   public Optional<WriterSession> nextGeneration() throws IOException {
     BackupRecord next;
@@ -161,7 +176,10 @@ public final class WriterSession implements AutoCloseable {
     return Optional.of(new WriterSession(source, archive, clock, held, next, source.layout()));
   }
 
-  /** What the target held is recorded only by a generation that has no cut yet. */
+  /**
+   * Returns the generation's recorded ancestry, or computes it. The target's other generations are
+   * included only if this generation has no cut yet.
+   */
   private Descent findDescent() throws ArchiveException {
     Generation own = read();
     Optional<Descent> recorded = Lineage.descent(own);
@@ -191,12 +209,12 @@ public final class WriterSession implements AutoCloseable {
     return archive;
   }
 
-  /** The clock of the command's own machine. */
+  /** Returns the local clock of the backup process. */
   public Clock clock() {
     return clock;
   }
 
-  /** A cut that was just taken, as the archive records it. */
+  /** Converts a cut that was just taken to the archive's format, adding the clock readings. */
   public ArchivedCut archived(Cut cut) {
     long now = clock.wallMillis();
     return CutFormat.archived(cut).toBuilder()
@@ -218,22 +236,22 @@ public final class WriterSession implements AutoCloseable {
     return descent;
   }
 
-  /** Whether the target had cuts that the cluster did not know when the lease was taken. */
+  /** Returns whether the target had cuts unknown to the cluster when the lease was acquired. */
   public boolean wentBack() {
     return held.wentBack();
   }
 
-  /** Whether the cluster is known to have left this generation. */
+  /** Returns whether the cluster is known to have left this generation. */
   public boolean hasEnded() {
     return hasEnded;
   }
 
-  /** The cluster's level when it was last asked. */
+  /** Returns the last known feature level (the cluster-wide version that enables new formats). */
   public int level() {
     return level;
   }
 
-  /** Asks for the cluster's level, which decides how the inventory is stored. */
+  /** Queries the cluster's feature level, which determines the inventory's format. */
   public int refreshLevel() throws SourceException {
     noteLevel(source.layout());
     return level;
@@ -250,12 +268,14 @@ public final class WriterSession implements AutoCloseable {
     return record.getTargetsOrDefault(held.name(), TargetRecord.getDefaultInstance());
   }
 
-  /** What the target's last writer reported to the cluster. */
+  /** Returns the progress that the target's previous writer reported to the cluster. */
   public ArchiveProgress earlierProgress() {
     return entry().getProgress();
   }
 
-  /** Whether the target has nothing, although its last writer reported a restorable point. */
+  /**
+   * Returns whether the target is empty although its previous writer reported a restorable point.
+   */
   public boolean wasEmptied() throws ArchiveException {
     if (earlierProgress().getRestorableMillis() <= NOTHING_RESTORABLE) {
       return false;
@@ -273,7 +293,8 @@ public final class WriterSession implements AutoCloseable {
     use.readLock().lock();
     try {
       requireCurrent();
-      // The writer of another target may be the first to notice that the cluster went back.
+      // The writer of another target may have detected a rollback first, and started a new
+      // generation.
       if (held.lease().report(progress).getRecord().getGeneration() != record.getGeneration()) {
         hasEnded = true;
       }
@@ -290,7 +311,7 @@ public final class WriterSession implements AutoCloseable {
     }
   }
 
-  /** Reads what the target holds of this generation. */
+  /** Reads this generation's contents from the target. */
   public Generation read() throws ArchiveException {
     return archive.generation(generation);
   }
@@ -313,7 +334,7 @@ public final class WriterSession implements AutoCloseable {
     archive.store().delete(name, held.lease()::check);
   }
 
-  /** Enters what an interrupted writer has stored but not entered. */
+  /** Adds to the inventory whatever an interrupted writer stored but did not record. */
   public void completeInventory(Generation found) throws IOException {
     inventory.change(next -> complete(next, found));
   }
@@ -339,7 +360,10 @@ public final class WriterSession implements AutoCloseable {
         next -> noteLabel(next.addBackups(backup.getId()), backup.getCut().getMillis()));
   }
 
-  /** From level 5 on, the target may learn of it only later; see {@link #flushInventory}. */
+  /**
+   * Adds a segment to the inventory. From feature level 5 on, the write may be deferred; see {@link
+   * #flushInventory}.
+   */
   public void enterSegment(SegmentName segment) throws IOException {
     inventory.changeSoon(next -> {
       StoredInventory.extend(next, segment.chain(), segment.last());
@@ -351,7 +375,7 @@ public final class WriterSession implements AutoCloseable {
     inventory.change(_ -> {});
   }
 
-  /** Takes backups and whole chains out of the inventory, before they are deleted. */
+  /** Removes backups and whole chains from the inventory, before they are deleted. */
   void withdraw(Generation found, Set<String> backups, Set<String> chains) throws IOException {
     inventory.change(next -> {
       complete(next, found);
@@ -363,12 +387,15 @@ public final class WriterSession implements AutoCloseable {
     });
   }
 
-  /** For a full target, which has no room for a new inventory. The next change writes one. */
+  /**
+   * Deletes the inventory when the target has no space for a new one. The next change writes it
+   * again.
+   */
   void discardInventory() throws IOException {
     inventory.discard();
   }
 
-  /** Takes everything out of another generation's inventory, before it is deleted. */
+  /** Clears another generation's inventory, before that generation is deleted. */
   void emptyInventoryOf(Generation other) throws IOException {
     StoredInventory found = StoredInventory.read(archive.store(), other.name());
     InventoryWriter writer =
@@ -383,7 +410,9 @@ public final class WriterSession implements AutoCloseable {
     }
   }
 
-  /** Deletes what is left of another generation's inventory, after all else. */
+  /**
+   * Deletes another generation's inventory objects, as the last step of deleting that generation.
+   */
   void deleteInventoryOf(Generation other) throws IOException {
     for (Target.Listed object : archive.store().list(ObjectNames.inventories(other.name()))) {
       delete(object.name());

@@ -1,30 +1,32 @@
 /**
- * Changes a target: takes backups, merges segments and prunes. It has no thread or clock of its
- * own. One lease admits one writer, so pruning never runs beside a backup.
+ * Incremental, content-addressed backups and their retention. This package takes backups, merges
+ * log segments, and prunes a target (backup storage location); the caller supplies the threads and
+ * the clock. A lease admits one writer at a time, so pruning never runs concurrently with a backup.
  *
  * <p>The order of writes makes every interruption harmless. A backup writes its objects, then its
- * manifest, then the inventory. Pruning goes the other way: the inventory, manifests, and then the
- * objects that no manifest names. What is left over is reused or pruned by the next run.
+ * manifest, then the inventory (the catalog of what must exist). Pruning uses the reverse order:
+ * the inventory, the manifests, and then the objects that no manifest references. The next run
+ * reuses or prunes any leftovers.
  *
- * <p>{@code RetentionClock} and {@code Expiry} decide which backups go, {@code RetentionPlan} which
- * objects go with them, and {@code Deletion} carries that out.
+ * <p>{@code RetentionClock} and {@code Expiry} decide which backups expire, {@code RetentionPlan}
+ * selects the objects to delete with them, and {@code Deletion} deletes those objects.
  *
- * <p>A backup shares the files that the target has already, after reading them back. It sends again
- * those that are damaged or in an archive class such as {@code GLACIER}, those that the storage
- * engine has merged, and a whole group that comes from another replica. After a rotation of the key
- * it is sent in full.
+ * <p>A backup reuses the files that the target already has, after verifying them. It uploads again
+ * the files that are damaged or in a cold storage class such as {@code GLACIER}, the files that the
+ * storage engine has compacted, and all files of a group that is read from a different replica.
+ * After a rotation of the encryption key, the whole backup is uploaded.
  *
- * <h2>What pruning does with trouble</h2>
+ * <h2>How pruning handles failures</h2>
  *
  * <ul>
- *   <li>If the later backup is damaged or in an archive class, the old one stays, and the exit code
- *       is 1.
+ *   <li>If the backup that would replace an old one is damaged or in cold storage, the old one is
+ *       kept, and the exit code is 1.
  *   <li>If the manifest of a kept backup is damaged, no object is deleted.
- *   <li>If the target refuses to delete, pruning deletes what it may, and the exit code is 1.
- *   <li>The objects of an interrupted backup stay for the next attempt, for seven days at most.
+ *   <li>If the target rejects deletions, pruning deletes what it can, and the exit code is 1.
+ *   <li>The objects of an interrupted backup are kept for the next attempt, for at most seven days.
  *   <li>If the inventory is lost, a new one is written, and objects are deleted only in the next
- *       round, unless the target is full. A backup that the target's listing omits in both rounds
- *       loses its objects.
+ *       run, unless the target is full. A backup that the target's listing omits in both runs loses
+ *       its objects.
  * </ul>
  */
 @NullMarked
