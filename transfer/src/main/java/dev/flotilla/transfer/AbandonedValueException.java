@@ -1,8 +1,8 @@
 package dev.flotilla.transfer;
 
 /**
- * A source has given up a value after passing on some of its elements. The source has reported why,
- * or will return the key again, so the copy goes on.
+ * Thrown when a {@link KeySource} cannot finish a value after emitting some of its elements. The
+ * copy continues, because the source has either reported the reason or will return the key again.
  */
 public final class AbandonedValueException extends RuntimeException {
   private static final long serialVersionUID = 1;

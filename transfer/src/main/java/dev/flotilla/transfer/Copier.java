@@ -2,7 +2,10 @@ package dev.flotilla.transfer;
 
 import com.google.protobuf.ByteString;
 
-/** Copies everything from a source to a target. */
+/**
+ * Runs an import or export by copying all keys and Redis function libraries from a source to a
+ * target.
+ */
 public final class Copier {
   private static final int ELEMENTS_PER_UPDATE = 1_024;
 
@@ -17,7 +20,9 @@ public final class Copier {
   }
 
   /**
-   * @throws TransferException if the source or the target fails; the target is then unfinished
+   * Copies all items and finishes the target.
+   *
+   * @throws TransferException if the source or the target fails, which leaves the target incomplete
    */
   public static void copy(KeySource source, KeyTarget target, CopyProgress progress)
       throws InterruptedException {
@@ -45,11 +50,14 @@ public final class Copier {
       target.write(key.observed(_ -> countElement()));
       progress.update(++keys, source.fractionRead());
     } catch (AbandonedValueException e) {
-      // The source has reported the key, or returns it again.
+      // The source has reported the key as omitted, or will return it again.
     }
   }
 
-  /** A single collection can take minutes, so progress is also shown within a key. */
+  /**
+   * Counts an element and periodically updates the progress, because a single collection can take
+   * minutes.
+   */
   private void countElement() {
     if (++elements % ELEMENTS_PER_UPDATE == 0) {
       progress.update(keys, source.fractionRead());

@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Shows how far long work has come, and extrapolates the time left from the average rate. */
+/**
+ * Periodically prints the progress of an import or export, and estimates the remaining time from
+ * the average rate.
+ */
 public final class CopyProgress {
   public static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
@@ -16,8 +19,11 @@ public final class CopyProgress {
   private long shownAtNanos;
 
   /**
-   * @param verb begins each line, such as "copied"
-   * @param interval also passes before the first line, so short work prints none
+   * Creates a progress printer.
+   *
+   * @param verb the word that begins each line, such as "copied"
+   * @param interval the time between lines and before the first, so that a short operation prints
+   *     nothing
    */
   public CopyProgress(
       String verb, LongSupplier nanoTime, Duration interval, Consumer<String> lines) {
@@ -34,7 +40,9 @@ public final class CopyProgress {
   }
 
   /**
-   * @param fraction the share of the work that is done; 0 if it is unknown
+   * Prints the progress if the interval has passed.
+   *
+   * @param fraction the completed fraction of the work, or 0 if it is unknown
    */
   public void update(long keys, double fraction) {
     long now = nanoTime.getAsLong();
@@ -50,7 +58,7 @@ public final class CopyProgress {
     lines.accept(line);
   }
 
-  /** Formats an estimate, which is never less than a second. */
+  /** Formats a time estimate in coarse units, as at least one second. */
   public static String rounded(Duration time) {
     if (time.toHours() > 0) {
       return time.toHours() + " h " + time.toMinutesPart() + " min";

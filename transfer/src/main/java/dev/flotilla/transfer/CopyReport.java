@@ -2,7 +2,10 @@ package dev.flotilla.transfer;
 
 import java.util.function.Consumer;
 
-/** Counts what became of the keys of one copy, and names each key that did not arrive. */
+/**
+ * Counts the outcomes of the keys in an import or export, and prints a line for each key that could
+ * not be copied.
+ */
 public final class CopyReport {
   private final String omission;
   private final Consumer<String> lines;
@@ -13,7 +16,9 @@ public final class CopyReport {
   private long failed;
 
   /**
-   * @param omission begins the line of a key that is left out, such as "not imported"
+   * Creates an empty report.
+   *
+   * @param omission the text that begins the line for an omitted key, such as "not imported"
    */
   public CopyReport(String omission, Consumer<String> lines) {
     this.omission = omission;
@@ -32,13 +37,13 @@ public final class CopyReport {
     libraries++;
   }
 
-  /** Names a key that the target has already, and leaves as it is. */
+  /** Reports a key that already exists in the destination and is left unchanged. */
   public void keep(SourceKey key) {
     kept++;
     lines.accept("exists already: " + key.describe());
   }
 
-  /** Names a key or a library that is left out. The copy then counts as failed. */
+  /** Reports an omitted key or Redis function library. The copy then counts as failed. */
   public void omit(String subject, String reason) {
     fail("%s: %s: %s".formatted(omission, subject, reason));
   }
@@ -82,7 +87,7 @@ public final class CopyReport {
         + clause(failed, omission);
   }
 
-  /** Formats a further count of a summary, or nothing if the count is 0. */
+  /** Formats an additional count for a summary, or returns an empty string if the count is 0. */
   public static String clause(long count, String what) {
     return count == 0 ? "" : ", %,d %s".formatted(count, what);
   }

@@ -3,14 +3,20 @@ package dev.flotilla.transfer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A file cannot be read any further. The keys before the damage are still written. */
+/**
+ * Thrown when an import file is corrupt and cannot be read any further. The keys before the
+ * corruption are still written.
+ */
 public final class DamagedInputException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   private final transient Supplier<String> advice;
 
   /**
-   * @param advice is asked once the earlier keys are written, so that it can count them
+   * Creates the exception.
+   *
+   * @param advice supplies the advice for the user; called after the preceding keys are written, so
+   *     that the text can include their count
    */
   public DamagedInputException(String message, Supplier<String> advice, @Nullable Exception cause) {
     super(message, cause);

@@ -3,13 +3,20 @@ package dev.flotilla.transfer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequence of keys: a file, a cluster or a Redis. Methods may throw {@link TransferException}.
+ * The input of an import or export, such as a file, a cluster or a Redis server. Methods may throw
+ * {@link TransferException}.
  */
 public interface KeySource {
-  /** Returns null at the end. Whatever is unread of the previous key's value is skipped. */
+  /**
+   * Returns the next item, or null at the end. Any unread elements of the previous key's value are
+   * skipped.
+   */
   @Nullable SourceItem next();
 
-  /** Estimates the share of the source that has been read, from 0 to 1; 0 if it is unknown. */
+  /**
+   * Returns the estimated fraction of the source that has been read, from 0 to 1, or 0 if it is
+   * unknown.
+   */
   default double fractionRead() {
     return 0;
   }

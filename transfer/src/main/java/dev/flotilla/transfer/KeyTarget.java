@@ -3,20 +3,25 @@ package dev.flotilla.transfer;
 import com.google.protobuf.ByteString;
 
 /**
- * The destination of a copy. A target tells the {@link CopyReport} what became of each key, and
- * throws {@link TransferException} if the copy cannot go on.
+ * The destination of an import or export. A target records each key's outcome in the {@link
+ * CopyReport}, and throws {@link TransferException} if the copy cannot continue.
  */
 public interface KeyTarget {
   /**
-   * Reads the key's value and writes it, perhaps later. If the read throws, the key is left out.
+   * Reads the key's value and writes it, possibly asynchronously. If reading throws, the key is
+   * omitted.
    */
   void write(SourceKey key);
 
+  /** Writes a Redis function library, given as source code. */
   void writeLibrary(ByteString code);
 
-  /** Waits for the writes so far, when the source has failed. */
+  /** Waits for the pending writes. Called when the source has failed. */
   default void flush() {}
 
-  /** Completes the target after the last key. An unfinished file is recognisably incomplete. */
+  /**
+   * Completes the target after the last key. Without this call, an output file is detectably
+   * incomplete.
+   */
   void finish();
 }

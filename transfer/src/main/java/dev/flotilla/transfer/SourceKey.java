@@ -10,12 +10,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of any type from any source.
+ * A key of any type that an import or export has read from a {@link KeySource}.
  *
- * @param name as the cluster stores it, so a Redis key begins with {@code redis/N/}
- * @param expiresAtMillis 0 if the key does not expire
- * @param revision 0 if the source has no revisions
- * @param line the key's first line in a text file, for messages; 0 for other sources
+ * @param name the name as the cluster stores it, so a key of Redis database N begins with {@code
+ *     redis/N/}
+ * @param expiresAtMillis the expiry time, or 0 if the key does not expire
+ * @param revision the key's revision, or 0 if the source has no revisions
+ * @param line the number of the key's first line in a text file, for error messages, or 0 for other
+ *     sources
  */
 public record SourceKey(
     ByteString name, KeyType type, long expiresAtMillis, long revision, int line, Value value)
@@ -23,10 +25,12 @@ public record SourceKey(
   /** A value that is streamed, because it may not fit in memory. A string is one element. */
   public interface Value {
     /**
-     * Passes on all elements. A value can be read once, and only before the source's next key.
+     * Passes all elements to the consumer. A value can be read only once, and only before the
+     * source advances to its next key.
      *
-     * @return a stream's last id and counters; null for other types, or if the entries imply them
-     * @throws AbandonedValueException if the elements passed on must be discarded
+     * @return a Redis stream's last id and counters, or null for other types or if the entries
+     *     imply them
+     * @throws AbandonedValueException if the elements emitted so far must be discarded
      */
     @Nullable CollectionHeader read(Consumer<Element> elements);
 
@@ -38,7 +42,9 @@ public record SourceKey(
     }
   }
 
-  /** Returns this key with a value that also shows each element to an observer as it is read. */
+  /**
+   * Returns a copy of this key whose value also passes each element to an observer as it is read.
+   */
   public SourceKey observed(Consumer<Element> observer) {
     return new SourceKey(
         name,
@@ -49,7 +55,10 @@ public record SourceKey(
         elements -> value.read(elements.andThen(observer)));
   }
 
-  /** Names the key for a message, as a Redis client knows it if it is in a Redis database. */
+  /**
+   * Returns the key's name for messages. A Redis key is shown with its database and without the
+   * storage prefix.
+   */
   public String describe() {
     return describe(name);
   }

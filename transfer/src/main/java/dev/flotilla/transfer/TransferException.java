@@ -2,11 +2,14 @@ package dev.flotilla.transfer;
 
 import org.jspecify.annotations.Nullable;
 
-/** An import or export cannot go on. The message says what is wrong, and the advice what to do. */
+/**
+ * Thrown when an import or export cannot continue. The message describes the problem, and the
+ * advice tells the user what to do.
+ */
 public final class TransferException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** The kinds of failure that have exit codes of their own. */
+  /** The kind of failure, which determines the command's exit code. */
   public enum Reason {
     USAGE,
     UNAVAILABLE,

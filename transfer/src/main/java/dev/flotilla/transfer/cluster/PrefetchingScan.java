@@ -19,17 +19,22 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists a range of keys. While one page is consumed, the next is listed, and the roots of
- * collections are read in a few requests, because a listing has only the values of strings.
+ * Scans a range of a cluster's keys for an export, prefetching the next page while the current one
+ * is consumed. A listing contains only the values of strings, so the B+tree roots of collections
+ * are prefetched too, in a few batched reads.
  */
 final class PrefetchingScan {
   private static final int PAGE_KEYS = 1_000;
 
-  /** A root has little more than 8 KiB, so this many fit in one answer. */
+  /**
+   * The number of roots that fit in one response, given that a root is at most slightly over 8 KiB.
+   */
   private static final int ROOTS_PER_READ = 250;
 
   /**
-   * @param root gives the answer to {@link CollectionReader#request}; null for a string
+   * A scanned key.
+   *
+   * @param root supplies the response to {@link CollectionReader#request}, or is null for a string
    */
   record Listed(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {}
 
@@ -48,7 +53,7 @@ final class PrefetchingScan {
         unordered != null ? null : cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
   }
 
-  /** Returns null at the end. */
+  /** Returns the next key, or null at the end of the range. */
   @Nullable Listed next() {
     while (ready.isEmpty()) {
       KvAnswer page =

@@ -14,7 +14,10 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Lists a range of keys in no order, slot by slot, with several pages in flight. */
+/**
+ * Lists a range of keys slot by slot, and thus unordered, with several pages in flight. Each
+ * request scans a run: a list of slots that belong to one group.
+ */
 final class SlotPages {
   private static final int SLOTS_PER_RUN = 256;
   private static final int PAGES_IN_FLIGHT = 3;
@@ -33,13 +36,13 @@ final class SlotPages {
     sendNewRuns();
   }
 
-  /** Returns false if the first pages are refused, as a cluster of release 0.5 does. */
+  /** Returns false if the cluster rejects the first requests, as release 0.5 does. */
   boolean isSupported() {
     return inFlight.stream()
         .allMatch(sent -> sent.page().join() instanceof KvAnswer.Keys page && page.next() != null);
   }
 
-  /** Returns a page or a failure; null at the end. */
+  /** Returns the next page or a failure, or null at the end. */
   @Nullable KvAnswer next() {
     Sent sent = inFlight.poll();
     if (sent == null) {
@@ -70,7 +73,7 @@ final class SlotPages {
               .boxed()
               .toList();
       slots.forEach(unread::clear);
-      if (!slots.isEmpty()) { // the slot table may just have changed
+      if (!slots.isEmpty()) { // The list can be empty if the slot table has just changed.
         send(slots, ByteString.EMPTY);
       }
     }

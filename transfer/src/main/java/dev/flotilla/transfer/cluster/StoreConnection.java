@@ -9,7 +9,10 @@ import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends the requests of an import or export. Futures always complete normally. */
+/**
+ * Sends the requests of an import or export to a Flotilla cluster. Futures always complete
+ * normally; a failure is reported as a {@link KvAnswer}.
+ */
 public interface StoreConnection {
   CompletableFuture<KvAnswer> send(KvRequest request);
 
@@ -26,7 +29,7 @@ public interface StoreConnection {
     return true;
   }
 
-  /** Returns the group that probably owns a key. A wrong answer only costs time. */
+  /** Returns the group that probably owns a key. A stale result affects only performance. */
   default int groupOf(ByteString key) {
     return groupOfSlot(Slots.of(key));
   }

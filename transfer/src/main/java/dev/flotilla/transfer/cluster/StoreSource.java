@@ -25,17 +25,22 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a range of a cluster's keys. Different keys are read at different instants. */
+/**
+ * Reads a range of a cluster's keys for an export. The result is not a snapshot: different keys are
+ * read at different instants.
+ */
 public final class StoreSource implements KeySource {
-  /** The two forms of an export. */
+  /** The kind of export that the keys are read for. */
   public enum Mode {
     /**
-     * Every key is read once, in order, and functions are the key in which the cluster stores them.
+     * Every key is returned once, in order. Redis function libraries appear as the internal key
+     * that stores them.
      */
     AS_STORED,
     /**
-     * A collection that changes is abandoned and read again, because one repeated member makes
-     * Redis refuse a whole file. Functions are libraries, and the keys have no order.
+     * Keys are unordered, and Redis function libraries are separate items. A collection that
+     * changes during the read is read again, because one duplicate member makes Redis reject a
+     * whole RDB file.
      */
     FOR_REDIS
   }
@@ -56,7 +61,10 @@ public final class StoreSource implements KeySource {
   private long wastedElements;
 
   /**
-   * @param expectedKeys estimates the keys in the range, for the time left; 0 while unknown
+   * Creates a source.
+   *
+   * @param expectedKeys supplies an estimate of the number of keys, for progress reports, or 0
+   *     while it is unknown
    */
   public StoreSource(
       StoreConnection cluster,
@@ -96,7 +104,12 @@ public final class StoreSource implements KeySource {
     return key == null ? new SourceItem.Library(libraries.remove()) : key;
   }
 
-  /** Returns null if the key is gone, is unreadable, or holds the libraries. */
+  /**
+   * Opens a listed key. Returns null if the key was deleted, is unreadable, or holds the function
+   * libraries.
+   *
+   * @param root supplies a collection's prefetched root record, or null for a string
+   */
   private @Nullable SourceKey open(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {
     if (mode == Mode.FOR_REDIS && key.name().equals(StoredLibraries.KEY)) {
       try {
@@ -137,7 +150,10 @@ public final class StoreSource implements KeySource {
     }
   }
 
-  /** A listing omits large values. A cluster whose level has no transactions needs a plain read. */
+  /**
+   * Reads a string that was too large to be included in the listing. Falls back to a plain read,
+   * because a cluster that is not fully upgraded may not support transactions.
+   */
   private @Nullable SourceKey largeString(ByteString name) {
     KvAnswer answer = cluster.call(CollectionReader.request(name));
     if (!(answer instanceof KvAnswer.Committed)) {
@@ -189,7 +205,7 @@ public final class StoreSource implements KeySource {
       reportChange(OneLine.ofBytes(name.toByteArray()), reader);
     }
     if (count == 0 && !reader.type().hasHeader()) {
-      throw new AbandonedValueException(); // the key was deleted meanwhile
+      throw new AbandonedValueException(); // the key was deleted concurrently
     }
     return reader.header();
   }

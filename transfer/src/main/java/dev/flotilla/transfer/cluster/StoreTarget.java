@@ -26,9 +26,12 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Writes keys into a running cluster. Each key appears whole or not at all. */
+/**
+ * Writes imported keys into a running cluster. Each key is written atomically, including a
+ * collection's parts (the sub-records that hold its B+tree pages).
+ */
 public final class StoreTarget implements KeyTarget {
-  /** A collection with more bytes in its pages is uploaded in several requests. */
+  /** The total page size above which a collection is uploaded in several requests. */
   private static final int MAX_SINGLE_REQUEST_BYTES = 3 << 20;
 
   private final StoreConnection cluster;
@@ -41,8 +44,10 @@ public final class StoreTarget implements KeyTarget {
   private final WritePipeline writes;
 
   /**
-   * @param level the cluster's feature level
-   * @param keepsExisting whether keys that exist are named and left as they are
+   * Creates a target.
+   *
+   * @param level the cluster's feature level (the cluster-wide version that enables new formats)
+   * @param keepsExisting whether existing keys are reported and left unchanged
    */
   public StoreTarget(
       StoreConnection cluster,
@@ -89,7 +94,10 @@ public final class StoreTarget implements KeyTarget {
     }
   }
 
-  /** Below level 7 a hash is imported without its deadlines, and reported. */
+  /**
+   * Reads a collection into the encoder. Below feature level 7, a hash loses its fields' expiry
+   * times, and the loss is reported.
+   */
   private @Nullable CollectionHeader read(SourceKey key, ValueEncoder value) {
     if (level >= Levels.V0_6 || key.type() != KeyType.HASH) {
       return key.value().read(value::add);
@@ -155,7 +163,10 @@ public final class StoreTarget implements KeyTarget {
     }
   }
 
-  /** A line of a text file can be corrected, so its failure always stops the import. */
+  /**
+   * Reports a key as omitted, or aborts the import. A key from a text file always aborts the
+   * import, because the operator can correct its line.
+   */
   private void failed(SourceKey key, String reason, boolean concernsOnlyThisKey) {
     if (!concernsOnlyThisKey || key.line() > 0) {
       throw stopped(key, "was not written: " + reason);

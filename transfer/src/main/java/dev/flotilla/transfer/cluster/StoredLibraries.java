@@ -13,7 +13,10 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The cluster's libraries of functions. Methods throw {@link DumpException}. */
+/**
+ * Reads and writes the Redis function libraries that a cluster stores. Failures are thrown as
+ * {@link DumpException}.
+ */
 public final class StoredLibraries {
   public static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);
 
@@ -27,7 +30,7 @@ public final class StoredLibraries {
     this.cluster = cluster;
   }
 
-  /** Names a library for a message, even if its code is invalid. */
+  /** Returns a library's description for messages, even if its code is invalid. */
   public static String describe(ByteString code) {
     Matcher name = NAME.matcher(code.toStringUtf8());
     return "the library " + (name.find() ? name.group(1) : "without a name");
@@ -37,7 +40,10 @@ public final class StoredLibraries {
     return RemoteSteps.run(cluster, stamps, KEY, view -> FunctionLibraries.sources(view, KEY));
   }
 
-  /** Returns false if it has left a library of that name as it is. */
+  /**
+   * Stores a library. Returns false if {@code keepsExisting} is set and a library with the same
+   * name exists.
+   */
   public boolean load(ByteString source, boolean keepsExisting) {
     return RemoteSteps.run(
         cluster,

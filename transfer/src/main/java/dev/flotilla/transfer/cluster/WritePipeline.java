@@ -25,11 +25,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends writes of single keys in batches, several batches at a time, and reports their answers in
- * order. A repeated key waits for its earlier write, so that its last value wins.
+ * Pipelines an import's single-key writes in batches, and reports their responses in order. A
+ * repeated key waits for its earlier write, so that the last value wins.
  *
- * <p>Writes that the connection cannot combine share a transaction with others of their group, only
- * to save log entries. If that transaction is refused, each write is sent alone for its own answer.
+ * <p>Writes that the connection cannot combine share a transaction with other writes to their
+ * group, only to save log entries. If that transaction is rejected, each write is resent
+ * individually to get a separate result.
  */
 final class WritePipeline {
   private static final int BATCH_KEYS = 1_000;
@@ -103,7 +104,7 @@ final class WritePipeline {
     List<Write> single = new ArrayList<>();
     Map<Integer, List<Write>> byGroup = new HashMap<>();
     for (Write write : batch) {
-      // A transaction cannot restore a revision.
+      // A write that preserves a key's original revision cannot be part of a transaction.
       write.sharesTransaction =
           write.hasParts()
               || (needsTransactions && write.key.revision() == 0 && !write.key.name().isEmpty());
@@ -126,8 +127,8 @@ final class WritePipeline {
   }
 
   private void sendTogether(List<Write> writes) {
-    // The first key's slot stores the results until its next transaction. With the lowest slot
-    // first, few slots hold any.
+    // The first key's slot stores a transaction's results until that slot's next transaction.
+    // Putting the lowest slot first keeps the number of such slots small.
     Write lowest =
         Collections.min(writes, Comparator.comparingInt(write -> Slots.of(write.key.name())));
     Collections.swap(writes, 0, writes.indexOf(lowest));
@@ -149,7 +150,7 @@ final class WritePipeline {
         answers.accept(write.key, write.await());
       }
     } catch (TransferException e) {
-      // The caller may write these keys again, and a write in flight must not overtake that.
+      // Wait for the writes in flight, so that none can overwrite a later retry by the caller.
       sent.forEach(Write::await);
       inFlight.forEach(later -> later.forEach(Write::await));
       throw e;

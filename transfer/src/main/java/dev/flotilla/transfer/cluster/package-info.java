@@ -1,4 +1,7 @@
-/** A cluster's sharded keys as a source and a target. */
+/**
+ * Bulk export from and import into a running Flotilla cluster: a key source and a key target for
+ * its sharded store.
+ */
 @NullMarked
 package dev.flotilla.transfer.cluster;
 

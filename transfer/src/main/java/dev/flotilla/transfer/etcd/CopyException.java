@@ -2,7 +2,10 @@ package dev.flotilla.transfer.etcd;
 
 import io.grpc.Status;
 
-/** The copy cannot go on. The message is a sentence without its full stop. */
+/**
+ * Thrown when a migration from etcd cannot continue. The message is a sentence without a final
+ * period.
+ */
 public final class CopyException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -27,7 +30,9 @@ public final class CopyException extends Exception {
     return code == Status.Code.OUT_OF_RANGE && says("compacted");
   }
 
-  /** Whether a smaller request or answer may succeed. */
+  /**
+   * Returns whether a size limit was exceeded, so that a smaller request or response may succeed.
+   */
   public boolean isTooLarge() {
     return says("too large")
         || says("too many operations")

@@ -19,16 +19,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the keys of the target to the state of the source, and finds where the two differ.
+ * Copies the keys of an etcd (the source) into a Flotilla cluster (the target), and finds their
+ * differences with a merge join.
  *
- * <p>Keys with a lease are skipped: they signal that a process is alive, and that process recreates
- * them when it connects to the target. Keys that others have written to the target are reported and
- * left alone, because programs may have moved there already.
+ * <p>Keys with a lease are skipped: such a key signals that a process is alive, and that process
+ * recreates it when it connects to the target. Keys that other clients have written to the target
+ * are reported and left unchanged, because those clients may already have migrated.
  */
 public final class EtcdCopy {
   /**
-   * How far the target's revision is put ahead of the source's, which goes on growing while
-   * programs move. Each raise compacts the target, so it should be rare.
+   * How far the target's revision is raised above the source's, which keeps growing while clients
+   * migrate. The margin is large because each raise compacts the target.
    */
   public static final long HEADROOM = 1_000_000;
 
@@ -43,27 +44,27 @@ public final class EtcdCopy {
   private final EtcdEndpoint target;
   private final Consumer<String> notes;
 
-  /** The target is compacted up to at least this revision. */
+  /** A lower bound on the target's compaction revision. */
   private long compacted;
 
-  /** Keys of the target up to this revision are deleted if the source lacks them. */
+  /** The revision up to which the target's keys are deleted if the source lacks them. */
   private long prunedUpTo;
 
-  /** What one pass over both stores did and found. */
+  /** The statistics of one pass over both stores. */
   public static final class Pass {
-    /** Of the source. */
+    /** The source revision that the pass read. */
     public long revision;
 
     public long copied;
     public long deleted;
 
-    /** Keys left out because they have a lease. */
+    /** The number of keys skipped because they have a lease. */
     public long leased;
 
-    /** Keys that only the target has. */
+    /** The number of keys that exist only in the target. */
     public long extra;
 
-    /** Keys of the source that others have changed or deleted in the target. */
+    /** The number of source keys that other clients have changed or deleted in the target. */
     public long changed;
 
     public final List<String> examples = new ArrayList<>();
@@ -91,10 +92,10 @@ public final class EtcdCopy {
   }
 
   /**
-   * Refuses a copy that cannot end well, before anything is written.
+   * Validates the copy before anything is written.
    *
-   * @param after the revision of the source that is copied already; 0 = none
-   * @param prune whether to delete the target's present keys that the source lacks
+   * @param after the source revision that is already copied, or 0 if there is none
+   * @param prune whether to delete the target's existing keys that the source lacks
    */
   public void begin(long after, boolean prune) throws CopyException, InterruptedException {
     ResponseHeader from = source.range(probe()).getHeader();
@@ -113,7 +114,10 @@ public final class EtcdCopy {
     return RangeRequest.newBuilder().setKey(first).setCountOnly(true);
   }
 
-  /** Two clusters can have the same id, but only one of them has a lease that was just granted. */
+  /**
+   * Returns whether source and target are the same store, by granting a lease in the target and
+   * looking it up in the source. Cluster ids are not necessarily unique.
+   */
   private boolean isOneStore() throws CopyException, InterruptedException {
     long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build();
@@ -127,9 +131,9 @@ public final class EtcdCopy {
   }
 
   /**
-   * Reads the source's current revision, and keeps the target's above it. Fencing tokens then grow
-   * when a program moves, and a watch that resumes with a revision of the source is told that this
-   * history is compacted.
+   * Returns the source's current revision, and keeps the target's revision above it. Fencing tokens
+   * then keep increasing when a client migrates, and a watch that resumes from a source revision
+   * gets a compaction error.
    */
   public long keepAhead() throws CopyException, InterruptedException {
     long sourceRevision = source.range(probe()).getHeader().getRevision();
@@ -170,9 +174,10 @@ public final class EtcdCopy {
   }
 
   /**
-   * Copies all that the source has changed after a revision, as of its current one.
+   * Copies everything that has changed in the source after a revision, as of the source's current
+   * revision.
    *
-   * @param since 0 = copies every key
+   * @param since the revision that is already copied, or 0 to copy every key
    */
   public Pass synchronise(long since) throws CopyException, InterruptedException {
     Pass total = new Pass();
@@ -192,7 +197,7 @@ public final class EtcdCopy {
     throw new CopyException("the source is compacted more often than it can be read");
   }
 
-  /** Returns whether all of the source was read at the pass's revision. */
+  /** Runs one pass, and returns whether the whole source was read at the pass's revision. */
   private boolean merge(Pass pass, long since) throws CopyException, InterruptedException {
     KeyPages from = new KeyPages(source, range().setRevision(pass.revision));
     KeyPages to = new KeyPages(target, range().setKeysOnly(since == 0));

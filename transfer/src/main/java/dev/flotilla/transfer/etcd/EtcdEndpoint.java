@@ -28,13 +28,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a store with etcd's API. It logs in, and once the store has answered, it repeats
- * calls while the store restarts or has no leader. So all calls must be safe to repeat.
+ * A connection to a store with etcd's API, which authenticates as needed. Once the store has
+ * responded, calls are retried while it restarts or has no leader, so all calls must be safe to
+ * retry.
  */
 public final class EtcdEndpoint implements AutoCloseable {
   public static final int DEFAULT_PORT = 2_379;
 
-  /** Above etcd's largest value, and small enough for the heap of a command. */
+  /** A limit that exceeds etcd's largest value, but fits the heap of a command-line tool. */
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
@@ -63,7 +64,10 @@ public final class EtcdEndpoint implements AutoCloseable {
   private boolean hasAnswered;
 
   /**
-   * @param tls for an https URL; null = the system's authorities are trusted
+   * Creates a connection.
+   *
+   * @param tls the TLS context for an https URL, or null to trust the system's certificate
+   *     authorities
    */
   public EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> notes) {
     this.url = url;
@@ -93,7 +97,10 @@ public final class EtcdEndpoint implements AutoCloseable {
     token = given;
   }
 
-  /** For streams, which have no deadline and end when the member loses its leader. */
+  /**
+   * Returns a channel for streaming calls, which have no deadline and fail when the member loses
+   * its leader.
+   */
   public Channel channel() {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
@@ -104,7 +111,10 @@ public final class EtcdEndpoint implements AutoCloseable {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /** Fails if the store is not the one that has answered before, whose keys it may lack. */
+  /**
+   * Reads a range. Fails if the store has been replaced or rolled back since its previous response,
+   * because it may then lack keys.
+   */
   public RangeResponse range(RangeRequest.Builder range)
       throws CopyException, InterruptedException {
     RangeResponse response = call(to -> KVGrpc.newBlockingV2Stub(to).range(range.build()));
@@ -129,7 +139,8 @@ public final class EtcdEndpoint implements AutoCloseable {
       } catch (StatusException reported) {
         StatusException e = asUnavailableIfCutOff(reported);
         boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
-        // A wrong address fails at once, but a server that is electing a leader is worth the wait.
+        // A wrong address fails immediately, but an error from etcd itself, such as having no
+        // leader, is worth retrying.
         hasAnswered |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
         if (!hasAnswered
             || !(loginExpired || isTemporary(e.getStatus()))
@@ -156,7 +167,10 @@ public final class EtcdEndpoint implements AutoCloseable {
     }
   }
 
-  /** gRPC reports a connection that ends while a request is written as UNKNOWN or INTERNAL. */
+  /**
+   * Maps a connection that was lost while sending to UNAVAILABLE, because gRPC reports it as
+   * UNKNOWN or INTERNAL.
+   */
   private static StatusException asUnavailableIfCutOff(StatusException failure) {
     Throwable cause = failure.getCause();
     return cause instanceof ClosedChannelException || cause instanceof Http2Exception

@@ -15,14 +15,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the source's changes as they happen. */
+/**
+ * The change data capture phase of a migration from etcd: watches the source, and applies its
+ * events to the target. Falls back to a full comparison if the events have been compacted.
+ */
 public final class EtcdFollower {
   private static final int MAX_IDLE_POLLS = 10;
 
-  /** Events share a transaction until the watch is quiet for this long. */
+  /** How long the watch must be idle before the batched events are written. */
   private static final long LINGER_NANOS = Duration.ofMillis(20).toNanos();
 
-  /** Watches in a row that end at once, although the source answers reads. */
+  /**
+   * The maximum number of consecutive watches that may fail without progress while the source still
+   * serves reads.
+   */
   private static final int MAX_FAILED_WATCHES = 20;
 
   private final EtcdCopy copy;
@@ -30,16 +36,21 @@ public final class EtcdFollower {
   private int failedWatches;
   private long changes;
 
-  /** The revision of the source up to which the target has everything. */
+  /** The source revision up to which all changes have been written to the target. */
   private long copied;
 
   /** The last revision whose events have all arrived. */
   private long received;
 
-  /** Only a hint: old versions of etcd report progress before the last events. */
+  /**
+   * The revision of the last progress notification. This is only a hint, because old versions of
+   * etcd can report progress ahead of the events.
+   */
   private long reportedProgress;
 
   /**
+   * Creates a follower.
+   *
    * @param revision the last revision already copied
    */
   public EtcdFollower(EtcdCopy copy, long revision) {
@@ -56,7 +67,7 @@ public final class EtcdFollower {
     return changes;
   }
 
-  /** Copies changes for the given time, or longer while a store does not answer. */
+  /** Copies changes for the given time, or longer while a store is unresponsive. */
   public void follow(Duration time) throws CopyException, InterruptedException {
     copy.keepAhead(); // also waits for a source that restarts
     long before = received;
@@ -89,7 +100,9 @@ public final class EtcdFollower {
     return pass;
   }
 
-  /** Returns false if the next events are compacted. */
+  /**
+   * Applies watch events for the given time. Returns false if the next events have been compacted.
+   */
   private boolean receive(Duration time)
       throws StatusException, CopyException, InterruptedException {
     BlockingClientCall<WatchRequest, WatchResponse> open = openWatch();
@@ -134,7 +147,8 @@ public final class EtcdFollower {
                     .setKey(copy.first)
                     .setRangeEnd(copy.end)
                     .setStartRevision(received + 1)
-                    .setFragment(true)) // else a backlog comes as one message of any size
+                    // Without fragments, a backlog arrives as one message of unbounded size.
+                    .setFragment(true))
             .build());
     return opened;
   }

@@ -8,7 +8,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a range in key order. The number of keys per page follows the size of the values. */
+/**
+ * Reads a range of an etcd-compatible store in key order. The number of keys per page adapts to the
+ * size of the values.
+ */
 final class KeyPages {
   private static final int FIRST_PAGE_KEYS = 16;
   private static final int MAX_PAGE_KEYS = 1_000;
@@ -25,12 +28,15 @@ final class KeyPages {
     this.page = range.setLimit(FIRST_PAGE_KEYS);
   }
 
-  /** Whether the range's revision was compacted, so that later pages show newer states. */
+  /**
+   * Returns whether the requested revision was compacted during the read, so that later pages came
+   * from newer revisions.
+   */
   boolean wasCompacted() {
     return wasCompacted;
   }
 
-  /** The next key; null at the end. */
+  /** Returns the next key, or null at the end. */
   @Nullable KeyValue next() throws CopyException, InterruptedException {
     while (keys.isEmpty() && more) {
       try {

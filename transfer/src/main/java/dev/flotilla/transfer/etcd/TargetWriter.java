@@ -18,9 +18,15 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Writes to the target in transactions, and remembers which revisions are its own. */
+/**
+ * Batches the writes of a migration from etcd into transactions on the destination, and tracks
+ * which of the destination's revisions they created.
+ */
 final class TargetWriter {
-  /** Nested transactions share the limit of 128 operations with the one around them. */
+  /**
+   * The batch size, which is below etcd's limit of 128 operations because nested transactions count
+   * towards that limit.
+   */
   private static final int MAX_OPERATIONS = 120;
 
   private static final int MAX_BYTES = 1 << 20;
@@ -31,14 +37,17 @@ final class TargetWriter {
   private final Set<ByteString> batchKeys = new HashSet<>();
   private int batchBytes;
 
-  /** The first and last revision of each run of own writes. The oldest runs are forgotten. */
+  /**
+   * The ranges of revisions that this writer created, as a map from first to last revision. The
+   * oldest ranges are evicted.
+   */
   private final NavigableMap<Long, Long> own = new TreeMap<>();
 
   TargetWriter(EtcdEndpoint target) {
     this.target = target;
   }
 
-  /** Whether this writer made a revision of the target. */
+  /** Returns whether this writer created the given revision. */
   boolean wrote(long revision) {
     Map.Entry<Long, Long> run = own.floorEntry(revision);
     return run != null && revision <= run.getValue();
@@ -75,7 +84,7 @@ final class TargetWriter {
   }
 
   private void add(ByteString key, RequestOp operation) throws CopyException, InterruptedException {
-    // A transaction may write a key once.
+    // etcd rejects a transaction that writes the same key twice.
     if (batch.size() == MAX_OPERATIONS
         || batchBytes + operation.getSerializedSize() > MAX_BYTES
         || batchKeys.contains(key)) {
@@ -95,13 +104,17 @@ final class TargetWriter {
     }
   }
 
-  /** The target's limits are settings, so a transaction that exceeds them is sent in halves. */
+  /**
+   * Commits the operations. The destination's limits are configurable, so a transaction that
+   * exceeds them is split in half.
+   */
   private void commit(List<RequestOp> operations) throws CopyException, InterruptedException {
     TxnRequest txn = TxnRequest.newBuilder().addAllSuccess(operations).build();
     try {
       long revision =
           target.call(to -> KVGrpc.newBlockingV2Stub(to).txn(txn)).getHeader().getRevision();
-      // Deletes alone may change nothing, and the revision is then somebody else's.
+      // A transaction with only deletes may change nothing, and then returns another writer's
+      // revision.
       if (operations.stream().anyMatch(RequestOp::hasRequestPut)) {
         remember(revision);
       }

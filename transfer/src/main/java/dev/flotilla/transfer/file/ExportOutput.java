@@ -5,7 +5,10 @@ import dev.flotilla.transfer.TransferException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 
-/** Ends an export when its output fails, which a {@link PrintStream} would hide. */
+/**
+ * An output stream that aborts an export on a write error, which the underlying {@link PrintStream}
+ * would swallow.
+ */
 public final class ExportOutput extends OutputStream {
   private final PrintStream out;
   private final CopyReport report;

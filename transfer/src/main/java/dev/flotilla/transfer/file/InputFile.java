@@ -45,8 +45,11 @@ public final class InputFile implements Closeable {
   }
 
   /**
-   * @param file null or - = standard input
-   * @param isChecked whether a file, and a stream of up to 16 MiB, is to be read twice
+   * Opens the input.
+   *
+   * @param file the path, or null or {@code -} for standard input
+   * @param isChecked whether the input should be readable twice, so that it can be validated first.
+   *     This works for a regular file, and for a stream of up to 16 MiB
    */
   public static InputFile open(
       @Nullable Path file, Supplier<InputStream> standardInput, boolean isChecked)
@@ -60,7 +63,8 @@ public final class InputFile implements Closeable {
     }
     if (file != null && isRegular) {
       in.close();
-      // Where opening /dev/stdin shares the position with it, a channel can still rewind.
+      // Rewind a channel instead of reopening the file: on some systems, /dev/stdin shares its
+      // position with standard input.
       SeekableByteChannel channel = Files.newByteChannel(file);
       long start = channel.position();
       return new InputFile(
@@ -93,7 +97,7 @@ public final class InputFile implements Closeable {
     }
   }
 
-  /** Whether {@link #content} may be called again. */
+  /** Returns whether {@link #content} may be called more than once. */
   public boolean isRepeatable() {
     return isRepeatable;
   }
@@ -108,7 +112,10 @@ public final class InputFile implements Closeable {
     }
   }
 
-  /** Returns the share of the file that the latest {@link #content} has read; 0 for a long pipe. */
+  /**
+   * Returns the fraction of the input that the latest {@link #content} stream has read, or 0 if the
+   * size is unknown.
+   */
   public double fractionRead() {
     return size == 0 ? 0 : (double) position / size;
   }
@@ -143,7 +150,7 @@ public final class InputFile implements Closeable {
 
       @Override
       public int available() {
-        return 0; // a named pipe's stream fails when it is asked
+        return 0; // available() throws on a named pipe
       }
     };
   }

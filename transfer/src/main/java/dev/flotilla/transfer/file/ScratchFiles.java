@@ -13,16 +13,22 @@ import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/** Opens temporary files for collections that do not fit in memory. */
+/** Opens temporary files for imported or exported Redis collections that do not fit in memory. */
 public record ScratchFiles(Path folder) implements Supplier<SeekableByteChannel> {
-  /** Uses {@code TMPDIR}, which Java itself ignores. */
+  /**
+   * Returns an instance for the system's temporary directory. Honors {@code TMPDIR}, which the JDK
+   * ignores.
+   */
   public static ScratchFiles ofSystem() {
     String folder = System.getenv().getOrDefault("TMPDIR", "");
     return new ScratchFiles(
         Path.of(folder.isEmpty() ? System.getProperty("java.io.tmpdir") : folder));
   }
 
-  /** Only its owner can read the file. It is unlinked at once, so a kill leaves nothing behind. */
+  /**
+   * Opens a temporary file that only its owner can read. The file is unlinked immediately, so a
+   * killed process leaves nothing behind.
+   */
   @Override
   public SeekableByteChannel get() {
     try {

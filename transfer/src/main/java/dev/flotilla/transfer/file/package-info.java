@@ -1,4 +1,4 @@
-/** Input, output and temporary files, whatever their format. */
+/** Format-independent file I/O for imports and exports: input, output and temporary files. */
 @NullMarked
 package dev.flotilla.transfer.file;
 

@@ -16,7 +16,10 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The elements of a collection as JSON. A wrong one is an IllegalArgumentException. */
+/**
+ * Converts the elements of a Redis collection to and from their JSON form in an export. Invalid
+ * input causes an {@link IllegalArgumentException}.
+ */
 final class ElementJson {
   private static final Pattern ID = Pattern.compile("([0-9]+)-([0-9]+)");
   private static final double MAX_EXACT_INTEGER = 0x1p53;
@@ -68,7 +71,9 @@ final class ElementJson {
   }
 
   /**
-   * @param name of the line's field
+   * Parses a list of elements.
+   *
+   * @param name the name of the JSON field, for error messages
    */
   static List<Element> parse(Elements kind, String name, JsonNode json) {
     List<Element> elements = new ArrayList<>();
@@ -132,7 +137,8 @@ final class ElementJson {
     if (score.isMissingNode()) {
       throw new IllegalArgumentException("it has no score");
     }
-    // As text, so that a number beyond the range of doubles is refused as ZADD refuses it.
+    // Parse the score from text, so that a number outside the range of doubles is rejected, as in
+    // ZADD.
     boolean isWritten = score.isString() || (score.isNumber() && !score.asString().contains("Inf"));
     return Floats.parse(ByteString.copyFromUtf8(isWritten ? score.asString() : ""))
         .orElseThrow(

@@ -11,26 +11,29 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What shows that an export is complete. Every line has the field {@value #MARK}, and the last one
- * has the number of keys in {@value #TOTAL}. An export without keys is one line with only that
- * field, because no output at all is what a failed export leaves.
+ * Writes and checks the markers that show whether a JSON Lines export is complete. Every line has
+ * the field {@value #MARK}, and the last line has the number of keys in {@value #TOTAL}. An export
+ * without keys is one line with only the total, because a failed export produces empty output.
  *
- * <p>The marks are fields and not lines of their own, so that programs can treat each line as a
- * key. Exports may be sorted or joined. Lines without a mark are not counted, and a large
- * collection counts with its last line.
+ * <p>The markers are fields rather than separate lines, so that programs can treat each line as a
+ * key, and exports may be sorted or concatenated. Lines without a marker are not counted, and a
+ * collection that spans several lines is counted at its last line.
  */
 public final class ExportMarks {
   static final String MARK = "export";
   public static final String TOTAL = "export_keys";
 
-  /** What version 0.3 printed for no keys. */
+  /** The output of release 0.3 for an export without keys. */
   static final String OLD_NO_KEYS = " ";
 
   private long marked;
   private long announced;
   private boolean endsWithinKey;
 
-  /** Writes the lines of an export. It holds back the latest one, which may be the last. */
+  /**
+   * Writes the lines of an export. The latest line is buffered, so that the total can be added if
+   * it is the last.
+   */
   static final class Writer {
     private final OutputStream out;
     private final ByteArrayOutputStream latest = new ByteArrayOutputStream();
@@ -67,7 +70,10 @@ public final class ExportMarks {
       out.flush();
     }
 
-    /** In one piece, so that the output of a failed export ends with a whole line. */
+    /**
+     * Writes the buffered line in a single call, so that the output of a failed export ends with a
+     * complete line.
+     */
     private void writeLatest() throws IOException {
       if (latest.size() > 0) {
         latest.write('\n');
@@ -77,7 +83,7 @@ public final class ExportMarks {
     }
   }
 
-  /** Whether the line is a whole export without keys. */
+  /** Returns whether the line is a complete export without keys. */
   static boolean isEmptyExport(JsonNode line) {
     return line.size() == 1 && line.path(TOTAL).asLong(-1) == 0;
   }
@@ -96,7 +102,10 @@ public final class ExportMarks {
     return marked > 0 || endsWithinKey;
   }
 
-  /** Why the lines counted are not a whole export; empty if they are, or have no marks. */
+  /**
+   * Returns why the counted lines are not a complete export, or empty if they are complete or have
+   * no markers.
+   */
   Optional<String> problem() {
     if (endsWithinKey) {
       return Optional.of("it ends within a collection");

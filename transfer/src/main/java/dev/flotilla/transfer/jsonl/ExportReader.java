@@ -17,9 +17,11 @@ import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Reads the JSON values of an export one by one, and finds out whether they are all of it. */
+/**
+ * Reads the values of a JSON Lines export one by one, and checks whether the export is complete.
+ */
 final class ExportReader {
-  /** The largest value, with every byte escaped. */
+  /** A line length that fits the largest value with every byte escaped. */
   private static final int MAX_LINE_BYTES = 25 << 20;
 
   private final ExportMarks marks = new ExportMarks();
@@ -28,7 +30,10 @@ final class ExportReader {
   private boolean isEmpty = true;
   private int line = 1;
 
-  /** The input cannot be read any further. The message is a sentence without its full stop. */
+  /**
+   * Thrown when the input cannot be read any further. The message is a sentence without a final
+   * period.
+   */
   static final class UnreadableException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -57,12 +62,12 @@ final class ExportReader {
     }
   }
 
-  /** The line on which the last value begins. */
+  /** Returns the number of the line on which the most recently read value begins. */
   int line() {
     return line;
   }
 
-  /** Empty at the end of the input. */
+  /** Returns the next value, or empty at the end of the input. */
   Optional<JsonNode> next() throws UnreadableException {
     boolean isInValue = false;
     try {
@@ -102,14 +107,17 @@ final class ExportReader {
     return new UnreadableException("The input cannot be read: " + e.getMessage(), e);
   }
 
-  /** Why what has been read is not a whole export; empty if it is, or if it cannot be known. */
+  /**
+   * Returns why the input read so far is not a complete export, or empty if it is complete or that
+   * cannot be determined.
+   */
   Optional<String> whyIncomplete() {
     return isEmpty && !saysNoKeys
         ? Optional.of("it is empty, as the output of a failed export is")
         : marks.problem();
   }
 
-  /** Reads a whole input, only to find out {@link #whyIncomplete}. */
+  /** Reads a whole input, and returns why it is not a complete export, if that is known. */
   static Optional<String> whyIncomplete(InputStream in, LongConsumer linesRead) {
     try {
       ExportReader reader = new ExportReader(in);
@@ -122,7 +130,7 @@ final class ExportReader {
         return Optional.ofNullable(e.getMessage()).filter(_ -> reader.marks.sawMarks());
       }
     } catch (UnreadableException e) {
-      return Optional.empty(); // the import itself reports it
+      return Optional.empty(); // the import reports this error later
     }
   }
 }

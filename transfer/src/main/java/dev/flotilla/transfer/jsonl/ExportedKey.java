@@ -7,17 +7,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * One line of {@code flotilla export}. Field names match the REST API: {@code key} and {@code
- * value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code revision}, and {@code
- * expires_at_millis} for a key that expires. {@link ExportMarks} adds two more.
+ * A line of {@code flotilla export} that holds a string key. Field names match the REST API: {@code
+ * key} and {@code value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code
+ * revision}, and {@code expires_at_millis} for a key that expires. {@link ExportMarks} adds two
+ * fields for detecting truncation.
  *
- * <p>The lines of {@code flotilla scan} and {@code get} with {@code -o json} are read too. They
- * spell their fields in camel case.
+ * <p>The output of {@code flotilla scan} and {@code get} with {@code -o json}, which uses camel
+ * case, is accepted too.
  *
- * @param revision 0 = none
- * @param expiresAtMillis empty = never
+ * @param revision the key's revision, or 0 if it is unknown
+ * @param expiresAtMillis the expiry time, or empty if the key does not expire
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expiresAtMillis) {
   private static final List<String> FIELDS =
       List.of(
@@ -42,8 +43,10 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
   }
 
   /**
-   * @param nowMillis from when a {@code ttl} counts
-   * @throws IllegalArgumentException when the JSON is not an exported key
+   * Parses a line.
+   *
+   * @param nowMillis the time to which a {@code ttl} field is relative
+   * @throws IllegalArgumentException if the JSON is not an exported key
    */
   static ExportedKey parse(JsonNode json, long nowMillis) {
     ObjectNode line = LineFields.known(json, FIELDS);

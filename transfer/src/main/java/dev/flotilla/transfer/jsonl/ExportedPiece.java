@@ -15,12 +15,12 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A line of {@code flotilla export} with elements of a Redis collection. Its other fields are those
- * of an {@link ExportedKey}.
+ * A line of {@code flotilla export} that holds a chunk of a Redis collection's elements. The other
+ * fields are the same as in {@link ExportedKey}.
  *
  * @param offset the number of elements in the key's earlier lines
- * @param more whether the key has another line
- * @param header on its last line
+ * @param more whether the key continues on another line
+ * @param header a stream's metadata on its last line, otherwise null
  */
 record ExportedPiece(
     ByteString key,
@@ -50,7 +50,7 @@ record ExportedPiece(
               HeaderJson.FIELDS.stream())
           .toList();
 
-  /** Whether a line is meant as one, and not as a string. */
+  /** Returns whether a line describes a collection rather than a string. */
   static boolean isPiece(JsonNode line) {
     return line.has("elements")
         || (line.has("type") && !line.path("type").asString("").equalsIgnoreCase("string"));
@@ -61,7 +61,7 @@ record ExportedPiece(
     LineFields.put(line, "key", key.toByteArray());
     line.put("type", type.redisName());
     if (more || offset > 0) {
-      // With zeros in front, so that sorting an export's lines keeps these in their order.
+      // Pad with zeros, so that sorting an export's lines keeps a key's chunks in order.
       line.put("offset", String.format(Locale.ROOT, "%012d", offset));
     }
     if (more) {
@@ -75,8 +75,10 @@ record ExportedPiece(
   }
 
   /**
-   * @param nowMillis from when a {@code ttl} counts
-   * @throws IllegalArgumentException when the JSON is not such a line
+   * Parses a line.
+   *
+   * @param nowMillis the time to which a {@code ttl} field is relative
+   * @throws IllegalArgumentException if the JSON is not a valid chunk
    */
   static ExportedPiece parse(JsonNode json, long nowMillis) {
     KeyType type = type(json.path("type"));

@@ -5,7 +5,10 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A stream's consumer groups as elements in JSON. A wrong one is an IllegalArgumentException. */
+/**
+ * Converts a Redis stream's consumer groups, consumers and pending entries to and from their JSON
+ * form in an export. Invalid input causes an {@link IllegalArgumentException}.
+ */
 final class GroupJson {
   private static final List<String> OF_GROUP =
       List.of("group", "group_base64", "last_id", "entries_read");
@@ -27,7 +30,7 @@ final class GroupJson {
           "delivered_at_millis",
           "deliveries");
 
-  /** A count that is unknown and a time that never was are left out. */
+  /** The value of an unknown count or an unset time, which is omitted from the JSON. */
   private static final long NONE = -1;
 
   private GroupJson() {}

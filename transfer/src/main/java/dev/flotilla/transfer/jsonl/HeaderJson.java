@@ -9,7 +9,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A collection's header as fields of its last line. Only a stream has one. */
+/**
+ * Converts a Redis collection's header (its metadata) to and from fields of the collection's last
+ * exported line. Only streams have a header.
+ */
 final class HeaderJson {
   static final List<String> FIELDS = List.of("last_id", "entries_added", "max_deleted_id");
 
@@ -24,8 +27,9 @@ final class HeaderJson {
   }
 
   /**
-   * @return null if the line has none
-   * @throws IllegalArgumentException if it is wrong
+   * Returns the line's header, or null if it has none.
+   *
+   * @throws IllegalArgumentException if the header is invalid
    */
   static @Nullable CollectionHeader parse(KeyType type, ObjectNode line) {
     Optional<String> given = FIELDS.stream().filter(line::has).findFirst();

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Reads the keys of JSON lines, and skips those that have expired. */
+/** Reads the keys of a JSON Lines export for an import, skipping expired keys. */
 public final class JsonSource implements KeySource {
 
   private static final String PARTIAL_ADVICE =
@@ -34,7 +34,7 @@ public final class JsonSource implements KeySource {
   private final CopyReport report;
   private final BiConsumer<Integer, String> lineWarnings;
 
-  /** The latest line of a collection, while further lines must follow. */
+  /** The most recent line of a collection that continues on further lines, otherwise null. */
   private @Nullable ExportedPiece unfinished;
 
   private int firstLine;
@@ -129,7 +129,9 @@ public final class JsonSource implements KeySource {
         });
   }
 
-  /** Returns the header of the collection's last line. */
+  /**
+   * Reads the remaining lines of the current collection, and returns the header from its last line.
+   */
   private @Nullable CollectionHeader readFurtherLines(
       @Nullable CollectionHeader firstHeader, Consumer<Element> elements) {
     CollectionHeader header = firstHeader;

@@ -15,9 +15,15 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Reads and writes the fields of exported lines. A wrong one is an IllegalArgumentException. */
+/**
+ * Reads and writes the fields of a line in a JSON Lines export. Invalid input causes an {@link
+ * IllegalArgumentException}.
+ */
 final class LineFields {
-  /** A time in 1973. Seconds since 1970 stay below it until the year 5138. */
+  /**
+   * The threshold below which a timestamp was probably given in seconds by mistake. The value is in
+   * 1973 as milliseconds, and in the year 5138 as seconds.
+   */
   static final long LEAST_LIKELY_MILLIS = 100_000_000_000L;
 
   private static final Map<String, String> SPELLINGS =
@@ -35,7 +41,10 @@ final class LineFields {
             () -> line.put(name + "_base64", Base64.getEncoder().encodeToString(bytes)));
   }
 
-  /** Like {@link #put}, but text stays in UTF-8. Converting it took half of an export's time. */
+  /**
+   * Writes a field like {@link #put}, but without decoding UTF-8, which would take half of an
+   * export's time.
+   */
   static void write(JsonGenerator line, String name, byte[] bytes) {
     if (UnsafeByteOperations.unsafeWrap(bytes).isValidUtf8()) {
       line.writeName(name).writeUTF8String(bytes, 0, bytes.length);
@@ -44,6 +53,10 @@ final class LineFields {
     }
   }
 
+  /**
+   * Returns a copy of the object with canonical field names, and rejects unknown or duplicate
+   * fields.
+   */
   static ObjectNode known(JsonNode json, List<String> names) {
     if (!json.isObject()) {
       throw new IllegalArgumentException("expected an object, found " + kind(json));
@@ -76,13 +89,14 @@ final class LineFields {
       throw new IllegalArgumentException("it has both ttl and expires_at_millis");
     }
     JsonNode ttl = line.path("ttl");
-    // Redis and memcached say so that a key does not expire.
+    // In Redis and memcached, these values mean that a key does not expire.
     if (ttl.isNull() || ttl.asString("").matches("0|-1")) {
       throw new IllegalArgumentException(
           "ttl is " + ttl + "; leave it out for a key that does not expire");
     }
     try {
-      // A number is refused too, but for what it lacks most: its unit.
+      // A bare number is rejected too, but by the duration parser, whose message points out the
+      // missing unit.
       String text = ttl.isNumber() ? ttl.toString() : text(line, "ttl");
       return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text));
     } catch (InvalidValueException e) {
@@ -91,7 +105,10 @@ final class LineFields {
     }
   }
 
-  /** Digits in quotes count too: {@code flotilla get} prints its revision so. */
+  /**
+   * Parses an optional integer field. Quoted digits are accepted, because {@code flotilla get}
+   * prints revisions that way.
+   */
   static OptionalLong number(ObjectNode line, String name) {
     JsonNode number = line.path(name);
     if (number.isMissingNode()) {

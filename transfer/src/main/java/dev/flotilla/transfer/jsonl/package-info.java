@@ -1,6 +1,6 @@
 /**
- * Flotilla's own export format: one JSON object per line, as {@code docs/operate/export.md}
- * describes.
+ * JSON Lines import and export. This is Flotilla's native export format, with one JSON object per
+ * line, as {@code docs/operate/export.md} describes.
  */
 @NullMarked
 package dev.flotilla.transfer.jsonl;

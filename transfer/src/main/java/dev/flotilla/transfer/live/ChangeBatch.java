@@ -4,19 +4,26 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that have changed between two calls of {@link ChangeFeed#take}. */
+/**
+ * The keys that changed on a server between two calls of {@link ChangeFeed#take}, during a live
+ * Redis migration.
+ */
 public final class ChangeBatch {
   static final String LOST = "Notifications were lost";
 
   /**
-   * Tells for each key whether the entries that it had, if it is a stream, were at most trimmed.
+   * The changed keys. A value is true if the changes left a stream's existing entries intact, apart
+   * from trimming.
    */
   final Map<DatabaseKey, Boolean> keys = new LinkedHashMap<>();
 
-  /** Why keys may be missing, so that only a comparison finds all changes; null if none is. */
+  /**
+   * The reason why this batch may be missing changes, so that a full comparison is needed, or null
+   * if it is complete.
+   */
   @Nullable String loss;
 
-  /** True if a client has changed a key. Expiry does not count. */
+  /** Whether a client has changed a key. Expiry does not count. */
   boolean hasWrites;
 
   private long room;

@@ -2,34 +2,42 @@ package dev.flotilla.transfer.live;
 
 import java.util.Optional;
 
-/** Tells which keys of a server change. */
+/** Reports which keys change on the source of a live Redis migration (change data capture). */
 public interface ChangeFeed extends AutoCloseable {
-  /** The feed of a source whose writers have stopped. */
+  /** An empty feed, for a source whose writers have already stopped. */
   ChangeFeed NONE = _ -> new ChangeBatch(0);
 
-  /** Begins to collect changes, in batches of up to so many bytes. */
+  /** Starts collecting changes, in batches of at most {@code maxBytes} of memory. */
   default void subscribe(long maxBytes) {}
 
-  /** Returns why changes could escape this feed unnoticed, as a clause; empty if none can. */
+  /**
+   * Returns why this feed could miss changes without noticing, as a clause for a message, or empty
+   * if it cannot.
+   */
   default Optional<String> blindSpot() {
     return Optional.empty();
   }
 
-  /** Returns whether commands such as XACK are reported too. */
+  /** Returns whether the feed also reports changes to consumer groups, such as XACK. */
   default boolean reportsConsumerGroups() {
     return false;
   }
 
-  /** Stops reporting losses that are only suspected, once a full comparison decides anyway. */
+  /**
+   * Stops inferring missed changes from the server's statistics. Called once a full comparison is
+   * required anyway.
+   */
   default void ignoreStatistics() {}
 
-  /** Drops the changes so far, which a full comparison is about to find anyway. */
+  /** Discards the changes collected so far, which an upcoming full comparison will find anyway. */
   default void skipToNow() throws InterruptedException {
     take(true);
   }
 
   /**
-   * @param upToNow whether the batch must have all changes that were made before this call
+   * Returns the changes collected since the previous call.
+   *
+   * @param upToNow whether the batch must include all changes that were made before this call
    */
   ChangeBatch take(boolean upToNow) throws InterruptedException;
 

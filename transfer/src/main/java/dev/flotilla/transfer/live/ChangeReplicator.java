@@ -14,8 +14,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the changes of one shard, and knows whether the shard is <em>verified</em>: all its keys
- * were compared, and no change can have escaped since.
+ * Replicates the changes of one shard during a live Redis migration, and tracks whether the shard
+ * is <em>verified</em>: all its keys have been compared, and no change can have been missed since.
+ * At cutover, a verified shard needs only its changed keys compared. Keys that exist only in the
+ * target are called extras, and pruning deletes them.
  */
 final class ChangeReplicator implements AutoCloseable {
   private static final int MAX_FAILED_VERIFICATIONS = 3;
@@ -39,11 +41,15 @@ final class ChangeReplicator implements AutoCloseable {
   private List<Integer> sourceDatabases = List.of();
 
   /**
-   * Keys that differed after a change in the target, which the source's next changes may explain.
+   * The keys that differed after a change in the target. Each is blamed on another writer, unless
+   * the source's next batch of changes includes it.
    */
   private final Set<DatabaseKey> suspects = new LinkedHashSet<>();
 
-  /** The number of the target's own keys, once a comparison without any loss has counted them. */
+  /**
+   * The number of keys that legitimately exist only in the target, once a comparison with no
+   * earlier missed changes has counted them.
+   */
   private OptionalLong ownKeys = OptionalLong.empty();
 
   private boolean hasEverLostChanges;
@@ -75,7 +81,9 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /**
-   * @param maxBytes limits the memory for the names of changed keys
+   * Subscribes to the source's changes.
+   *
+   * @param maxBytes the memory limit for the names of changed keys
    */
   void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
@@ -102,7 +110,10 @@ final class ChangeReplicator implements AutoCloseable {
     return deletedEarlier + found.deleted;
   }
 
-  /** Returns why this shard cannot be verified while the application writes, as a clause. */
+  /**
+   * Returns why this shard cannot be verified while the application writes, as a clause for a
+   * message.
+   */
   Optional<String> whyUnverifiable() {
     return Optional.ofNullable(whyUnverifiable).or(feed::blindSpot);
   }
@@ -114,7 +125,8 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /**
-   * An unverified shard is written past the port, and tracking would take that for another program.
+   * Stops client tracking on the target. Writes to an unverified shard bypass the Redis connection,
+   * so tracking would attribute them to another client.
    */
   private void stopTracking() {
     targetChanges.close();
@@ -127,12 +139,18 @@ final class ChangeReplicator implements AutoCloseable {
         && found.omittedKeys() == found.omissions.size();
   }
 
-  /** Lost changes are looked for even without verification, which shortens the last comparison. */
+  /**
+   * Returns whether all keys should be compared. Missed changes trigger a comparison even if
+   * verification is impossible, because that shortens the final comparison.
+   */
   boolean needsComparison() {
     return hasLostChanges || (state != State.VERIFIED && whyUnverifiable().isEmpty());
   }
 
-  /** Takes the changes from both feeds. Returns whether a client has written to the source. */
+  /**
+   * Collects the changes of the source and of the target. Returns whether a client has written to
+   * the source.
+   */
   boolean collect(boolean upToNow) throws InterruptedException {
     if (!upToNow) {
       copy.failovers.pollIfDue();
@@ -149,7 +167,8 @@ final class ChangeReplicator implements AutoCloseable {
     changes += batch.keys.size();
     if (batch.loss != null) {
       lose(batch.loss);
-      // A key that the old source has named and the new one lacks was lost, not deleted.
+      // A pending key that a restarted source lacks was lost, not deleted, so its copy must be
+      // kept.
       if (!copy.hasKeptItsData(copy.state())) {
         dirty.clear();
       }
@@ -222,7 +241,7 @@ final class ChangeReplicator implements AutoCloseable {
         includesDeferred);
   }
 
-  /** Compares all keys while the application writes. A loss of changes ends the attempt. */
+  /** Compares all keys while the application writes. Missed changes abort the verification. */
   void compareAll(KeyspacePass.Observer between) throws InterruptedException {
     if (whyUnverifiable().isEmpty()
         && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
@@ -275,7 +294,10 @@ final class ChangeReplicator implements AutoCloseable {
     }
   }
 
-  /** Marks the streams whose groups may have changed without a notification. */
+  /**
+   * Marks the streams with consumer groups as dirty, because groups can change without a
+   * notification.
+   */
   void markStreamsWithGroups() {
     streamsWithGroups.forEach(key -> dirty.add(key, true));
   }
@@ -284,7 +306,7 @@ final class ChangeReplicator implements AutoCloseable {
     return !feed.reportsConsumerGroups() && !streamsWithGroups.isEmpty();
   }
 
-  /** Looks again at the differences that were found while the application wrote. */
+  /** Rechecks the differences that were found while the application was writing. */
   void recheckFindings() throws InterruptedException {
     found.omissions.keySet().forEach(key -> dirty.add(key, false));
     Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(found.extras);
@@ -304,7 +326,10 @@ final class ChangeReplicator implements AutoCloseable {
     }
   }
 
-  /** The source has reported no deletion of these keys, so only pruning may delete them. */
+  /**
+   * Compares the given keys again. The source has not reported their deletion, so they are deleted
+   * from the target only if pruning is enabled.
+   */
   private void recheck(int database, List<ByteString> names) throws InterruptedException {
     KeyspacePass pass = new KeyspacePass(copy, found, prunes);
     names.forEach(name -> copy.lists.remove(new DatabaseKey(database, name)));

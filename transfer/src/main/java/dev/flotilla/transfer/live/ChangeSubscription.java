@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * A subscribed connection. A thread reads its messages as they come, because Redis disconnects a
- * subscriber that falls behind.
+ * A Redis Pub/Sub connection that accumulates change notifications into a {@link ChangeBatch}. A
+ * dedicated thread reads the messages as they arrive, because Redis disconnects a subscriber that
+ * falls behind.
  */
 final class ChangeSubscription implements AutoCloseable {
   private final RedisLink link;
@@ -24,7 +25,9 @@ final class ChangeSubscription implements AutoCloseable {
   private volatile boolean hasEnded;
 
   /**
-   * @param parser adds what the items of a message say to a batch
+   * Starts the reader thread.
+   *
+   * @param parser adds the changes in a message to a batch
    */
   ChangeSubscription(
       RedisLink link, long maxBytes, BiConsumer<List<? extends Reply>, ChangeBatch> parser) {
@@ -42,7 +45,7 @@ final class ChangeSubscription implements AutoCloseable {
         handle(link.receive());
       }
     } catch (OutageException | RefusalException e) {
-      // The next batch reports the loss.
+      // The next catchUp() reports the lost subscription.
     } finally {
       hasEnded = true;
       pongs.release();
@@ -59,7 +62,10 @@ final class ChangeSubscription implements AutoCloseable {
     }
   }
 
-  /** Waits for all earlier messages, which the answer to a PING follows. False if none comes. */
+  /**
+   * Waits until all earlier messages have been read, by sending a PING and awaiting its reply.
+   * Returns false if no reply arrives.
+   */
   boolean catchUp() throws InterruptedException {
     try {
       link.send(List.of(command("PING")));

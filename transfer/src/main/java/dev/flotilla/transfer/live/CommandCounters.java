@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The counts of INFO COMMANDSTATS, which reveal the commands that send no notification. */
+/**
+ * The call counts from Redis's INFO COMMANDSTATS. A live migration uses them to detect commands
+ * that change keys without a keyspace notification.
+ */
 record CommandCounters(Map<String, Long> calls) {
   private static final String PREFIX = "cmdstat_";
   private static final Pattern CALLS = Pattern.compile("^calls=(\\d{1,18})");
@@ -27,9 +30,13 @@ record CommandCounters(Map<String, Long> calls) {
     return new CommandCounters(calls);
   }
 
-  /** Names one of these commands that has run since then, or the reset that may hide one. */
+  /**
+   * Returns a matching command that has run since {@code earlier}, or CONFIG RESETSTAT if a reset
+   * may have hidden one.
+   */
   Optional<String> ranSince(CommandCounters earlier, Pattern commands) {
-    // The INFO that gave the earlier counts was counted afterwards, so that count must have risen.
+    // The earlier INFO call was counted after its reply, so the INFO count must have risen unless
+    // there was a reset.
     if (earlier.calls.entrySet().stream()
         .anyMatch(old ->
             calls.getOrDefault(old.getKey(), 0L)

@@ -11,23 +11,29 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Copies the libraries of functions, which belong to a whole server. */
+/**
+ * Copies Redis function libraries during a live migration. Libraries belong to a whole server
+ * rather than to a database.
+ */
 final class CopiedLibraries {
   private final boolean replacesOthers;
   private final Set<String> copied = new HashSet<>();
 
   /**
-   * @param replacesOthers whether a library that the target had before the copy may be replaced
+   * Creates a copier.
+   *
+   * @param replacesOthers whether a library that the target had before the migration may be
+   *     replaced
    */
   CopiedLibraries(boolean replacesOthers) {
     this.replacesOthers = replacesOthers;
   }
 
   /**
-   * Loads those that the target lacks.
+   * Loads the source's libraries that the target lacks.
    *
-   * @param isWanted false if they are only to be named
-   * @return what the target still lacks, each as a name and a reason
+   * @param isWanted false to report the missing libraries without loading them
+   * @return a description, with a reason, of each library that the target still lacks
    */
   List<String> copy(RedisLink source, SourceState state, RedisLink target, boolean isWanted) {
     Reply listed = source.ask("FUNCTION", "LIST", "WITHCODE");
@@ -64,7 +70,9 @@ final class CopiedLibraries {
     return missing;
   }
 
-  /** By name. A server that refuses to list them has none. */
+  /**
+   * Returns the code of each library by name, or an empty map if the server rejected FUNCTION LIST.
+   */
   private static Map<String, ByteString> sources(Reply listed) {
     Map<String, ByteString> sources = new TreeMap<>();
     if (listed instanceof Reply.Array libraries) {

@@ -4,12 +4,12 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 
 /**
- * Remembers hashes of the names that a copy has seen at its source, which tells their keys from the
- * target's own. A remembered key that the source lacks may be a missed deletion. Names beyond the
- * memory limit are not remembered.
+ * A memory-bounded set of hashes of the key names that a live migration has seen at its source. The
+ * set distinguishes copied keys from keys that originated in the target: a copied key that the
+ * source lacks may be a missed deletion. Names beyond the memory limit are not recorded.
  */
 final class CopiedNames {
-  /** A hash table with linear probing, in which 0 marks a free place. */
+  /** A hash table with linear probing, in which 0 marks an empty bucket. */
   private long[] table = new long[0];
 
   private int size;
@@ -31,7 +31,7 @@ final class CopiedNames {
     return size > 0 && table[indexOf(hash(database, name))] != 0;
   }
 
-  /** Returns whether every name so far is remembered. */
+  /** Returns whether the set still has capacity, and so contains every name added. */
   boolean isComplete() {
     return size < table.length / 4 * 3;
   }

@@ -4,10 +4,11 @@ import dev.flotilla.transfer.resp.RedisEndpoint;
 import java.util.Map;
 
 /**
- * The server that a copy writes to.
+ * The destination of a live Redis migration: the Flotilla cluster for an import, or a Redis server
+ * for an export.
  *
- * @param databases how many of this cluster's sixteen it has
- * @param isOurs whether it is this cluster
+ * @param databases the number of databases that the destination supports, at most sixteen
+ * @param isOurs whether the destination is the Flotilla cluster
  */
 public record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases, boolean isOurs) {
   public CopyTarget withOwnConnection() {
@@ -20,12 +21,16 @@ public record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases,
     return isOurs ? "this cluster" : "the target";
   }
 
-  /** Whether it may delete keys of this database to make room. False if INFO does not tell. */
+  /**
+   * Returns whether the destination may evict keys of the given database, or false if INFO does not
+   * say.
+   */
   boolean mayEvict(int database) {
-    var _ = server.in(database); // this cluster tells the policy of the selected database
+    var _ = server.in(database); // Flotilla's INFO reports the policy of the selected database.
     Map<String, String> info = server.info();
     boolean hasPolicy = !info.getOrDefault("maxmemory_policy", "noeviction").equals("noeviction");
-    // A quota on a part of a database, and a policy that a service hides, show only by evictions.
+    // A Flotilla quota on part of a database, or a policy that a hosted service hides, shows only
+    // in the eviction count.
     return !info.getOrDefault("evicted_keys", "0").equals("0")
         || (hasPolicy && (isOurs || !"0".equals(info.get("maxmemory"))));
   }
@@ -40,14 +45,14 @@ public record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases,
         : "warning: the target evicts keys at its maxmemory, so it may not keep all of them.";
   }
 
-  /** Why keys may be missing, and what to do. */
+  /** Returns the error message, with advice, for a migration whose keys may have been evicted. */
   String evictionObstacle() {
     return isOurs
         ? "This cluster may have evicted keys that were copied. Remove the quota that evicts, copy again with --overwrite, and set it afterwards."
         : "The target may have evicted keys that were copied. Raise its maxmemory, and copy again with --overwrite.";
   }
 
-  /** Why a key of a later database is not copied. */
+  /** Returns the message for a key whose database number the destination does not support. */
   String lacksDatabase() {
     return databases == 1
         ? name() + " has only the database 0"

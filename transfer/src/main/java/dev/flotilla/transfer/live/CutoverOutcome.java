@@ -5,13 +5,14 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * What the work after the stop has found.
+ * The result of a live migration's cutover: the final comparison, after the application's writers
+ * have stopped.
  *
  * @param shards the findings of each shard's last comparison
- * @param states each shard's source at the end
- * @param keys those that are known to be equal or not
- * @param keysAfterStop those of them that were read after the stop
- * @param isStillWritten whether a client has written to the source after the stop
+ * @param states the final state of each shard's source
+ * @param keys the number of keys that the result covers
+ * @param keysAfterStop the number of those keys that were read during the cutover
+ * @param isStillWritten whether a client wrote to the source during the cutover
  */
 record CutoverOutcome(
     List<Findings> shards,

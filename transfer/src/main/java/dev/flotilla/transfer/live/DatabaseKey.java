@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** A key's name as Redis's clients know it, and its database. */
+/** A Redis database number and a key name, as Redis clients see them. */
 record DatabaseKey(int database, ByteString name) {
   private static final int OVERHEAD_BYTES = 128;
 
-  /** Estimates the memory of the key as an entry of a map. */
+  /** Estimates the heap size of this key as a map entry. */
   long heapBytes() {
     return (long) name.size() + OVERHEAD_BYTES;
   }

@@ -23,9 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
 /**
- * Reads this cluster's strings and small collections past the Redis port, where each key would cost
- * up to four commands and each pipeline a transaction over all groups. This is only a fast path:
- * the keys that it leaves out are read through the port.
+ * A fast path for live Redis migrations that reads Flotilla's strings and small collections with
+ * the native protocol. Over the Redis protocol, each key would cost up to four commands, and each
+ * pipeline a transaction across all groups. The caller reads the keys that this class skips over
+ * the Redis protocol.
  */
 public final class DirectReads {
   private static final int KEYS_PER_READ = 500;
@@ -42,9 +43,9 @@ public final class DirectReads {
   }
 
   /**
-   * Loads the values of keys that start out absent.
+   * Loads the values into the given keys, which must initially be marked absent.
    *
-   * @return the keys that are now known, with a value or as absent, by their names
+   * @return the keys that were loaded or confirmed absent, by name
    */
   Map<ByteString, RespKey> read(int database, List<RespKey> keys, LongSupplier clusterMillis) {
     Map<ByteString, RespKey> known = new HashMap<>();
@@ -107,6 +108,7 @@ public final class DirectReads {
     }
   }
 
+  /** Aborts the read of a collection that does not fit in its root record. */
   private static KvAnswer refusePages(KvRequest request) {
     throw new AbandonedValueException();
   }

@@ -16,9 +16,10 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Writes the bulk of a live import as a file's keys are written. Through the Redis port, each
- * pipeline would be a two-phase commit over all groups. This is only a fast path: whatever it
- * cannot write goes through the port, which then names the cause.
+ * A fast path that writes most keys of a live Redis import with the native protocol, as a file
+ * import does. Over the Redis protocol, each pipeline would be a two-phase commit across all
+ * groups. The caller writes any remaining keys over the Redis protocol, which also reports why a
+ * key fails.
  */
 public final class DirectWrites {
 
@@ -29,7 +30,7 @@ public final class DirectWrites {
     this.targets = targets;
   }
 
-  /** Returns the keys that are not known to be written. */
+  /** Writes the keys, and returns those that are not known to have been written. */
   List<RespKey> write(int database, List<RespKey> keys, int maxValueBytes)
       throws InterruptedException {
     if (keys.stream().allMatch(key -> key.type() == null) || !breaker.allowsAttempt()) {
@@ -44,7 +45,7 @@ public final class DirectWrites {
               ? null
               : key.observed(element -> {
                 if (element.bytes() > maxValueBytes) {
-                  throw new AbandonedValueException(); // the reader may have cut it
+                  throw new AbandonedValueException(); // the value may be truncated
                 }
               });
         };
@@ -64,9 +65,10 @@ public final class DirectWrites {
       Copier.copy(source, target, CopyProgress.silent());
     } catch (OutageException | RefusalException e) {
       try {
-        target.flush(); // a write in flight must not overtake its retry
+        target.flush(); // A write in flight must finish before the retry starts.
       } catch (TransferException also) {
-        e.addSuppressed(also); // the source's connection must not be read any further
+        // Rethrow the source's failure, because its connection must not be read any further.
+        e.addSuppressed(also);
       }
       throw e;
     }

@@ -17,17 +17,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The keys of a shard whose copies may be outdated, and their repair. A key leaves the set once its
- * copy has been read back and found equal, or once it is reported as not copied.
+ * Tracks the keys of one shard whose copies may be stale during a live Redis migration, and repairs
+ * them by copying them again. A key leaves the set once its copy has been read back and found
+ * equal, or once it is reported as not copied.
  */
 final class DirtyKeys {
-  /** Up to this size, writing a key whole in a pipeline is cheaper than finding its differences. */
+  /** The size up to which rewriting a whole key in a pipeline is cheaper than computing a delta. */
   private static final int SMALL_ELEMENTS = 1_000;
 
-  /** Without a new change, the attempts are a delta, a delta of all entries, and a whole copy. */
+  /**
+   * The number of attempts per change. A large key gets a delta, then a delta that includes a
+   * stream's old entries, and then a full copy.
+   */
   private static final int MAX_ATTEMPTS = 3;
 
-  /** A large key that keeps changing gets at most a fifth of the time. */
+  /**
+   * The delay before a large key's next repair, as a multiple of its last repair's duration. A key
+   * that keeps changing thus takes at most a fifth of the time.
+   */
   private static final int BACKOFF_FACTOR = 4;
 
   private static final long MIN_BACKOFF_COST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -49,7 +56,10 @@ final class DirtyKeys {
   }
 
   /**
-   * @param keepsOldEntries whether a stream's entries are known to be unchanged but for trimming
+   * Marks a key as dirty.
+   *
+   * @param keepsOldEntries whether a stream's existing entries are known to be unchanged, apart
+   *     from trimming
    */
   void add(DatabaseKey key, boolean keepsOldEntries) {
     Dirty before = keys.get(key);
@@ -72,17 +82,20 @@ final class DirtyKeys {
     keys.clear();
   }
 
-  /** Counts the keys that {@link #repair} has read. */
+  /** Returns the number of keys that {@link #repair} has read. */
   long checkedKeys() {
     return checkedKeys;
   }
 
-  /** Counts the repairs of large keys and of streams with groups that had something to write. */
+  /**
+   * Returns the number of repairs of large keys, or of streams with consumer groups, that found a
+   * difference.
+   */
   long rewrittenKeys() {
     return rewrittenKeys;
   }
 
-  /** Estimates the time for the large keys that have changed lately. */
+  /** Estimates the time needed to repair the large keys that have changed recently. */
   Duration costOfLargeKeys() {
     return Duration.ofNanos(backoffs.values().stream().mapToLong(Backoff::costNanos).sum());
   }
@@ -94,10 +107,11 @@ final class DirtyKeys {
   }
 
   /**
-   * Makes one attempt for each key.
+   * Makes one repair attempt for each key.
    *
-   * @param verifies false if a comparison of all keys follows anyway
-   * @param includesDeferred whether large keys are repaired however lately they were
+   * @param verifies whether to read the copies back, which is unnecessary if a full comparison
+   *     follows
+   * @param includesDeferred whether to include the large keys whose backoff has not elapsed
    */
   void repair(Findings found, boolean verifies, boolean includesDeferred)
       throws InterruptedException {
@@ -169,7 +183,7 @@ final class DirtyKeys {
     checkedKeys += names.size();
   }
 
-  /** Returns false if the copy was found to differ afterwards. */
+  /** Repairs one large key, and returns false if its copy still differs. */
   private boolean repairLarge(DatabaseKey key, Map<ByteString, String> problems, boolean verifies)
       throws InterruptedException {
     long start = nanoTime.getAsLong();

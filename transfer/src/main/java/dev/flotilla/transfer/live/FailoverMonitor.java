@@ -6,11 +6,16 @@ import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RefusalException;
 import java.time.Duration;
 
-/** Keeps the Redis side of a copy at its current master. */
+/**
+ * Detects Redis failovers during a live migration, and points the connection at the current master.
+ */
 final class FailoverMonitor {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
-  /** A silent Sentinel makes each poll slow, so polls get about a tenth of the time at most. */
+  /**
+   * The delay between polls, as a multiple of the last poll's duration. An unresponsive Sentinel
+   * makes polls slow, and this limits them to about a tenth of the time.
+   */
   private static final int BACKOFF_FACTOR = 10;
 
   private final RedisEndpoint server;
@@ -27,7 +32,10 @@ final class FailoverMonitor {
     return server.failovers();
   }
 
-  /** Returns whether the master has changed. Fails if no master can be confirmed. */
+  /**
+   * Switches to the current master, and returns whether it has changed. Throws if no master can be
+   * confirmed.
+   */
   boolean check() {
     RedisAddress before = server.address();
     server.relocate();
@@ -38,7 +46,7 @@ final class FailoverMonitor {
     return true;
   }
 
-  /** Like {@link #check}, but stays with the present master if none can be confirmed. */
+  /** Checks like {@link #check}, but keeps the present master if none can be confirmed. */
   boolean poll() {
     long start = host.nanoTime();
     try {
@@ -51,7 +59,10 @@ final class FailoverMonitor {
     }
   }
 
-  /** A replaced master may go on answering, so an error is not the only sign of a failover. */
+  /**
+   * Polls if the interval has elapsed. Polling is needed because a replaced master may keep
+   * responding without errors.
+   */
   void pollIfDue() {
     if (host.nanoTime() - dueNanos >= 0) {
       poll();

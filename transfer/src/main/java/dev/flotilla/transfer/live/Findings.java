@@ -6,9 +6,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** The counts and differences that copying or comparing one shard has found. */
+/**
+ * The counts and differences found while copying or comparing one shard in a live Redis migration.
+ */
 final class Findings {
-  /** The limit of the keys that are remembered, to be looked at again after the stop. */
+  /**
+   * The maximum number of differing keys that are stored to be rechecked at cutover. Further keys
+   * are only counted.
+   */
   static final int MAX_REMEMBERED = 10_000;
 
   static final String KEEPS_DIFFERING = "it differs again after each copy";
@@ -17,13 +22,16 @@ final class Findings {
   long repaired;
   long deleted;
 
-  /** True if the target may delete keys after they were compared. */
+  /** Whether the target may evict keys after they were compared. */
   boolean mayEvict;
 
-  /** Why the source may have keys that were not seen, or newer ones. Any forbids deleting. */
+  /**
+   * The reasons why the scan of the source may be incomplete or stale. Any such reason forbids
+   * deleting keys from the target.
+   */
   final Set<String> doubts = new LinkedHashSet<>();
 
-  /** The keys that are not in the target as they are in the source, with the reasons. */
+  /** The keys that could not be copied exactly, each with the reason. */
   final Map<DatabaseKey, String> omissions = new LinkedHashMap<>();
 
   /** The keys that only the target has. */
@@ -46,7 +54,10 @@ final class Findings {
     }
   }
 
-  /** A key that was copied decides the result, so the target's own keys must not crowd it out. */
+  /**
+   * Records a key that only the target has. Keys that were copied earlier have a higher limit,
+   * because they indicate missed deletions and must not be displaced by unrelated keys.
+   */
   void addExtra(DatabaseKey key, boolean wasCopied) {
     if (extras.size() < (wasCopied ? 2 : 1) * MAX_REMEMBERED) {
       extras.add(key);
@@ -67,7 +78,10 @@ final class Findings {
     return extras.size() + furtherExtras;
   }
 
-  /** A key that was copied again may have pushed out one that was compared already. */
+  /**
+   * Returns whether the target may be missing keys, because copying a key again may have evicted an
+   * already compared one.
+   */
   boolean mayLackKeys() {
     return mayEvict && (repaired > 0 || omissions.containsValue(KEEPS_DIFFERING));
   }

@@ -5,7 +5,11 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.ToLongFunction;
 
-/** Compares all keys after the stop, again and again until the source has been idle throughout. */
+/**
+ * Completes a live Redis migration by comparing and repairing all keys after the application's
+ * writers have stopped. The comparison is repeated, up to a limit, until the source has been idle
+ * throughout.
+ */
 final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
 
@@ -50,7 +54,7 @@ final class FullCutover {
         ChangeBatch late = shard.copy.retrying(() -> shard.feed().take(true));
         isStillWritten |= late.hasWrites;
         isUnbroken &= after.get(i).continues(before.get(i)) && late.loss == null;
-        // Eviction explains the keys that were copied again, so they are no sign of a writer.
+        // If eviction explains the repaired keys, they do not indicate an active writer.
         wasIdle &= wasIdle(i, round, mayLackKeys || sum(each -> each.repaired + each.deleted) == 0);
       }
       boolean isDecided =
@@ -105,9 +109,10 @@ final class FullCutover {
   }
 
   /**
-   * A write may come after its key was compared. The source's count of writes excludes that. But
-   * some servers have none, and it includes keys outside the scope, and at a replica those that
-   * expire. Then the proof is a further comparison that finds no difference.
+   * Returns whether a shard's source had no writes during the comparison, which could have changed
+   * an already compared key. An unchanged write counter proves this. But some servers have no
+   * counter, and the counter includes keys outside the migration's scope and, on a replica,
+   * expirations. In those cases the proof is a further comparison that finds no difference.
    */
   private boolean wasIdle(int shard, int round, boolean foundNothing) {
     SourceState now = after.get(shard);

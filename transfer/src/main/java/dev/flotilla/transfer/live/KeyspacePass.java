@@ -9,19 +9,25 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One pass over all keys of a shard, which copies or compares them. */
+/** One scan over all keys of a shard in a live Redis migration, which copies or compares them. */
 final class KeyspacePass {
-  /** The caller's work during a pass. */
+  /** Callbacks that let the caller interleave other work with a pass. */
   interface Observer {
-    /** Is called after each batch of either side. Returns whether to go on. */
+    /** Called after each batch of source or target keys. Returns whether to continue. */
     boolean advanced(int sourceKeys, int targetKeys) throws InterruptedException;
 
-    /** Returns true to take over keys that differ. Otherwise the pass copies them again at once. */
+    /**
+     * Returns true if the observer will repair the differing keys. Otherwise the pass copies them
+     * again immediately.
+     */
     default boolean takesOver(int database, List<ByteString> differing) {
       return false;
     }
 
-    /** Counts the source's changes up to now. A scan may miss keys that are deleted or created. */
+    /**
+     * Returns the number of source changes during the pass so far. SCAN may miss keys that are
+     * created or deleted while it runs.
+     */
     default long changes() throws InterruptedException {
       return 0;
     }
@@ -51,9 +57,9 @@ final class KeyspacePass {
   }
 
   /**
-   * Compares all keys of both sides. Returns false if the observer has stopped it.
+   * Compares all keys of both sides. Returns false if the observer stopped the pass.
    *
-   * @param before from {@link ShardCopy#beginScan}
+   * @param before the result of {@link ShardCopy#beginScan}
    */
   boolean compareAll(SourceState before, Observer observer) throws InterruptedException {
     List<Integer> used = copy.retrying(() -> copy.source.databases(before));
@@ -100,7 +106,10 @@ final class KeyspacePass {
     return true;
   }
 
-  /** Returns the source's state now, and notes its doubts. */
+  /**
+   * Returns the source's current state, and records any sign that the source is stale or
+   * incomplete.
+   */
   SourceState inspect() throws InterruptedException {
     SourceState now = copy.state();
     copy.retrying(() -> copy.source.doubt(now)).ifPresent(found.doubts::add);
@@ -116,7 +125,7 @@ final class KeyspacePass {
     found.keys += keys.size();
   }
 
-  /** Returns why keys still differ. */
+  /** Copies the keys again, and returns the reason for each key that still differs. */
   private Map<ByteString, String> repair(int database, List<ByteString> keys)
       throws InterruptedException {
     Map<ByteString, String> problems = new LinkedHashMap<>(copy.write(database, keys, false));
@@ -145,15 +154,19 @@ final class KeyspacePass {
     return absent;
   }
 
-  /** Deletes or notes keys of the target that the source lacks. */
+  /**
+   * Deletes the target's keys that the source lacks if pruning is enabled and safe, and otherwise
+   * records them.
+   */
   void handleExtras(int database, List<ByteString> keys) throws InterruptedException {
     if (keys.isEmpty()) {
       return;
     }
 
-    // After a restart, the target may have the only copy of a key.
+    // After a restart of the source, the target may have the only copy of a key.
     if (prunes && copy.hasKeptItsData(inspect()) && found.doubts.isEmpty()) {
-      // A key that expires a moment later than its original must not count as a sign of a writer.
+      // A copy that expires slightly after its original must not count as a deletion, which would
+      // suggest an active writer.
       int lasting = copy.lastingInTarget(database, keys).size();
       long deleted =
           copy.retrying(() -> copy.target.server().in(database).each("DEL", keys)).stream()

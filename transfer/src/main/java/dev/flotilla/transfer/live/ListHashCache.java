@@ -5,8 +5,9 @@ import java.util.Objects;
 import java.util.SequencedMap;
 
 /**
- * Holds the hashes of the elements of long lists in the target, so that the next change of a list
- * need not read its copy. Any other write to the copy must remove its entry.
+ * Caches the element hashes of long lists in the target of a live Redis migration, so that syncing
+ * a list's next change need not read the target's copy. Any other write to that copy must remove
+ * its entry.
  */
 final class ListHashCache {
   private static final long[] UNKNOWN = {};
@@ -28,7 +29,7 @@ final class ListHashCache {
     }
   }
 
-  /** Returns the removed hashes; none if the list is unknown. */
+  /** Removes and returns a list's hashes, or returns an empty array if the list is not cached. */
   long[] remove(DatabaseKey key) {
     long[] hashes = Objects.requireNonNullElse(lists.remove(key), UNKNOWN);
     bytes -= (long) Long.BYTES * hashes.length;

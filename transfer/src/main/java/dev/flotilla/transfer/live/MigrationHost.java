@@ -4,22 +4,25 @@ import dev.flotilla.transfer.CopyProgress;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** The operator's terminal and the clock of a live copy. */
+/** The environment of a live Redis migration: the operator's terminal and the clock. */
 public interface MigrationHost {
-  /** Prints a step or the result. */
+  /** Prints a progress message or the result. */
   void line(String text);
 
-  /** Prints a line that tells the operator what to do, also if the result is JSON. */
+  /** Prints an instruction for the operator, even if the output format is JSON. */
   void prompt(String text);
 
   void problem(String text);
 
   CopyProgress progress(String verb);
 
-  /** Is called before the first write, after which an interruption leaves a partial copy. */
+  /** Called before the first write, after which an interruption leaves a partial copy. */
   void beginWriting();
 
-  /** From this call on, Ctrl-C asks for the cutover. The result tells whether it was pressed. */
+  /**
+   * Makes Ctrl-C request the cutover instead of ending the process. The returned supplier reports
+   * whether it has been pressed.
+   */
   BooleanSupplier catchStop();
 
   long nanoTime();

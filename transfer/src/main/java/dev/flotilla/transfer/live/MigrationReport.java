@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Names what a live copy leaves out, and decides and prints whether both sides are equal. */
+/**
+ * Reports the keys that a live Redis migration could not copy, and decides and prints whether
+ * source and target are equal.
+ */
 public final class MigrationReport {
   private static final int MAX_NAMED = 1_000;
   private static final int MAX_SHOWN_KEY_BYTES = 4 << 10;
@@ -34,7 +37,7 @@ public final class MigrationReport {
     return document;
   }
 
-  /** Warns of a key before the stop, once, however often it changes. */
+  /** Warns, before the cutover, that a key cannot be copied. Each key is reported only once. */
   void announce(DatabaseKey key, String reason) {
     if (!reason.equals(Findings.KEEPS_DIFFERING)
         && announced.size() < MAX_NAMED
@@ -43,7 +46,7 @@ public final class MigrationReport {
     }
   }
 
-  /** Names a key that is not copied in the end. */
+  /** Reports a key that remains uncopied after the cutover. */
   void omit(DatabaseKey key, String reason) {
     host.problem("not copied: " + describe(key) + ": " + reason);
     if (examples.size() < MAX_NAMED) {
@@ -84,8 +87,11 @@ public final class MigrationReport {
   }
 
   /**
-   * @param obstacles why the result is not Equal, apart from single keys and writers
-   * @param hadKeys whether the target may have keys of its own
+   * Decides and prints the final result.
+   *
+   * @param obstacles the reasons why the sides are not equal, other than individual keys and active
+   *     writers
+   * @param hadKeys whether the target may have keys that did not come from the source
    */
   void conclude(
       CutoverOutcome end,

@@ -16,14 +16,20 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what a source uses and the target lacks, where no type or value shows it. */
+/**
+ * Detects the features that a Redis migration would lose and that comparing values does not reveal:
+ * search indexes, and the expiry of hash fields.
+ */
 final class MissingFeatures {
 
   private static final int PIPELINE_FIELDS = 1_000;
 
   private MissingFeatures() {}
 
-  /** The search indexes, each as a name and a reason. */
+  /**
+   * Returns a description of each of the source's search indexes, with the reason why it is not
+   * copied.
+   */
   static List<String> ofServer(RedisLink source) {
     List<String> found = new ArrayList<>();
     if (source.ask("FT._LIST") instanceof Reply.Array indexes) {
@@ -34,21 +40,24 @@ final class MissingFeatures {
     return found;
   }
 
-  /** Whether {@link #expiringFields} is worth its reads in this database. */
+  /**
+   * Returns whether a database may have expiring hash fields, so that {@link #expiringFields} is
+   * worth calling.
+   */
   static boolean mayExpireFields(RedisLink source, SourceState state, int database) {
     long hashes = state.hashesWithExpiringFields(database).orElse(-1L);
     if (hashes >= 0) {
       return hashes > 0;
     }
-    // A server that has the command misses its arguments.
+    // A server that supports HTTL complains about the missing arguments.
     return !(source.ask("HTTL") instanceof Reply.Failure refusal)
         || RedisReplies.text(refusal).contains("wrong number");
   }
 
   /**
-   * Returns why the deadlines of hash fields cannot be copied, or null if they can.
+   * Returns why the expiry times of hash fields cannot be copied, or null if they can.
    *
-   * @param key any key of the copy, for probes that change nothing
+   * @param key any migrated key, for probe commands that change nothing
    */
   static @Nullable String whyDeadlinesAreLost(
       RedisLink source, CopyTarget target, RedisLink link, ByteString key) {
@@ -68,7 +77,8 @@ final class MissingFeatures {
   }
 
   /**
-   * Whether a command succeeds, or gets as far as its key's type, or its wrong number of fields.
+   * Returns whether the server supports a command: the probe succeeds, or fails only on the key's
+   * type or the number of fields.
    */
   private static boolean allows(RedisLink server, List<ByteString> probe) {
     Reply reply = server.pipeline(List.of(probe)).getFirst();
@@ -77,7 +87,10 @@ final class MissingFeatures {
             .matches("(?i)WRONGTYPE.*|ERR (?!unknown).*num(ber of )?fields.*");
   }
 
-  /** The hashes among these keys that have a field with a time to live, each with its reason. */
+  /**
+   * Returns the hashes among the given keys that have a field with a TTL, each mapped to the reason
+   * to report.
+   */
   static Map<ByteString, String> expiringFields(
       RedisLink source, List<ByteString> names, String reason) {
     Map<ByteString, String> found = new LinkedHashMap<>();

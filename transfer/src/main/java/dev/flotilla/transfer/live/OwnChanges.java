@@ -15,19 +15,23 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the keys of the Redis port that a watch names. That needs no notifications. */
+/**
+ * The {@link ChangeFeed} for a live export from Flotilla to Redis. Uses a native watch on the keys
+ * of the Redis databases, so keyspace notifications need not be enabled.
+ */
 public final class OwnChanges implements ChangeFeed {
-  /** Finds the position after all changes of this cluster so far. */
+  /** Finds the watch position that follows all of the cluster's changes so far. */
   public interface Positions {
     WatchPosition now(KeyInterval keys) throws IOException;
   }
 
-  /** Watches this cluster's keys. */
+  /** Opens watches on the cluster's keys. */
   public interface Watches {
     /**
-     * Returns what ends the watch.
+     * Opens a watch, and returns an action that cancels it.
      *
-     * @param awaited see {@link KeyWatch#reportAt}
+     * @param awaited a position that the watch must report on reaching it; see {@link
+     *     KeyWatch#reportAt}
      */
     Runnable open(
         KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener);
@@ -43,7 +47,9 @@ public final class OwnChanges implements ChangeFeed {
   private long maxBytes;
 
   /**
-   * @param reportsNewExpiry whether the watches also name a key of which only the expiry changes
+   * Creates a feed.
+   *
+   * @param reportsNewExpiry whether watches also report a change of only a key's expiry time
    */
   public OwnChanges(
       Positions positions, Watches watches, boolean reportsNewExpiry, RedisScope scope) {
@@ -121,7 +127,10 @@ public final class OwnChanges implements ChangeFeed {
     }
   }
 
-  /** A quiet watch seldom tells its position, so one that is asked to takes its place. */
+  /**
+   * Waits until all changes so far have arrived, and returns whether they did. An idle watch rarely
+   * reports its position, so it is replaced by a watch that reports on reaching the current one.
+   */
   private boolean catchUp(Subscription old) throws InterruptedException {
     WatchPosition now = now();
     close();
@@ -142,10 +151,10 @@ public final class OwnChanges implements ChangeFeed {
   private final class Subscription implements KeyWatch.Listener {
     private final WatchPosition awaited;
 
-    /** Opens when it has reached the awaited position, or has ended. */
+    /** Released when the watch reaches the awaited position or ends. */
     private final CountDownLatch outcome = new CountDownLatch(1);
 
-    /** All changes before it are noted. */
+    /** The position up to which all changes have been recorded. */
     private volatile WatchPosition position;
 
     private volatile boolean hasEnded;
@@ -178,7 +187,7 @@ public final class OwnChanges implements ChangeFeed {
       ByteString stored = change.getKv().getKey();
       int database = RedisKeys.databaseOf(stored);
       if (database >= 0) {
-        // A copy, so that the event's value is not held.
+        // Copy the key, so that it does not keep the event's value in memory.
         ByteString key =
             ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
         if (scope.has(database, key)) {

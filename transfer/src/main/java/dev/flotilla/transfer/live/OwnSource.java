@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * This cluster as the source of a copy. Whichever balancer answers has all keys as they are now,
- * and its INFO counts other keys too. So there is nothing to doubt, and nothing to count.
+ * The Flotilla cluster as the source of a live export to Redis. Every balancer serves all keys at
+ * their current values, so the checks for a stale or incomplete source are disabled. The counters
+ * in INFO are ignored, because they include other keys too.
  */
 public final class OwnSource extends RedisSource {
   public static final SourceState STATE = new SourceState(Map.of("run_id", "any"), 0);
@@ -37,7 +38,10 @@ public final class OwnSource extends RedisSource {
     return Optional.empty();
   }
 
-  /** A transaction is acknowledged before its locks are resolved, and DBSIZE waits for those. */
+  /**
+   * Runs DBSIZE on each database. A transaction is acknowledged before its locks are resolved, and
+   * DBSIZE waits for that resolution.
+   */
   @Override
   void awaitAcknowledgedWrites() {
     databases(STATE).forEach(this::size);

@@ -6,9 +6,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The progress of a pass over all shards, measured against the source's number of keys. */
+/**
+ * Tracks the progress of a live migration's scan over all shards, relative to the source's number
+ * of keys.
+ */
 final class PassProgress {
-  /** Looking for keys that only the target has costs about this share of comparing as many. */
+  /**
+   * The approximate cost of checking whether a target key exists in the source, relative to
+   * comparing a key.
+   */
   private static final double TARGET_SCAN_COST = 0.4;
 
   private final CopyProgress progress;
@@ -22,7 +28,7 @@ final class PassProgress {
     this.expectedWork = countKeys(shards) * (scansTarget ? 1 + TARGET_SCAN_COST : 1);
   }
 
-  /** Counts the keys of the copied databases, whatever their prefix. */
+  /** Counts the keys in the migrated databases, ignoring any prefix filter. */
   static long countKeys(List<ChangeReplicator> shards) throws InterruptedException {
     long keys = 0;
     Set<RedisEndpoint> counted = new HashSet<>();

@@ -15,18 +15,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Follows a Redis by its keyspace notifications, and by its statistics for what those omit. */
+/**
+ * The {@link ChangeFeed} for a live import from Redis. Subscribes to keyspace notifications, and
+ * polls the command statistics to detect changes that send no notification.
+ */
 public final class RedisChanges implements ChangeFeed {
   private static final Pattern CHANNEL = Pattern.compile("__key(space|event)@(\\d{1,9})__:");
   private static final String SETTING = "notify-keyspace-events";
 
-  /** The events that leave a stream's entries as they are, or only trim the oldest. */
+  /** The events that leave a stream's existing entries unchanged, or only trim the oldest. */
   private static final Pattern KEEPS_ENTRIES =
       Pattern.compile("xadd|xtrim|xgroup-.*|expire|persist");
 
   /**
-   * The commands that change keys without a notification, or may have turned notifications off for
-   * a while. A name with a dot is a module's; those of the search module change no key.
+   * The commands that change keys without a notification, or may have disabled notifications
+   * temporarily. This includes all module commands, whose names contain a dot, except those of the
+   * search module, which change no key.
    */
   private static final Pattern UNREPORTED =
       Pattern.compile(
@@ -42,22 +46,31 @@ public final class RedisChanges implements ChangeFeed {
   private long failovers;
   private boolean readsStatistics = true;
 
-  /** The key of the last event, if that was hexpired. The del that may follow is no client's. */
+  /**
+   * The key of the previous event if that event was {@code hexpired}. A {@code del} that follows it
+   * is caused by expiry, not by a client.
+   */
   private volatile @Nullable ByteString expiringHash;
 
-  // Writes without any notification refute the operator's word on the setting.
+  // Counted writes without any notification disprove the operator's assertion that notifications
+  // are on.
   private boolean hasCountedWrites;
   private volatile boolean hasHeardOfWrites;
   private Evidence evidence = new Evidence(null, new CommandCounters(Map.of()), false, 0);
 
   /**
-   * @param flags the value of notify-keyspace-events; null if the server does not tell
+   * The server's settings and counters at one moment.
+   *
+   * @param flags the value of notify-keyspace-events, or null if the server hides it
    */
   private record Evidence(
       @Nullable String flags, CommandCounters counters, boolean isReplica, long writes) {}
 
   /**
-   * @param isSaidToNotify whether the operator vouches for a setting that the source hides
+   * Creates a feed.
+   *
+   * @param isSaidToNotify whether the operator asserts that notifications are enabled, for a source
+   *     that hides the setting
    */
   public RedisChanges(RedisEndpoint source, RedisScope scope, boolean isSaidToNotify) {
     this.source = source;
@@ -141,7 +154,10 @@ public final class RedisChanges implements ChangeFeed {
     readsStatistics = false;
   }
 
-  /** CONFIG SET is not replicated, so an operator may have to repeat it at a promoted replica. */
+  /**
+   * Returns whether the notification setting has changed. CONFIG SET is not replicated, so an
+   * operator may have to repeat it on a promoted replica.
+   */
   private boolean hasNewSetting() {
     return evidence.flags() != null && !Objects.equals(evidence.flags(), source.setting(SETTING));
   }

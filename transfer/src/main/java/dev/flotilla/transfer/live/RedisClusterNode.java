@@ -8,20 +8,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of CLUSTER NODES.
+ * A node of a Redis Cluster, parsed from one line of CLUSTER NODES.
  *
- * @param address null if the line has none
+ * @param address the node's address, or null if the line has none
+ * @param isSuspected whether the node is flagged as failed or possibly failed
  */
 record RedisClusterNode(
     String id, @Nullable RedisAddress address, boolean isSuspected, long epoch, BitSet slots) {
   private static final int WORDS_BEFORE_SLOTS = 8;
 
-  /** Matches an address, the port of the cluster's bus, and perhaps a name. */
+  /** Matches an address, with an optional cluster bus port and host name. */
   private static final Pattern ADDRESS =
       Pattern.compile("([\\w.:%-]+):(\\d{1,5})(?:@\\d+)?(?:,([\\w.-]*).*)?");
 
   /**
-   * @param asked the node that has answered, which keeps the address by which it was reached
+   * Parses a CLUSTER NODES reply.
+   *
+   * @param asked the address of the queried node, which is used in place of that node's announced
+   *     address
    */
   static List<RedisClusterNode> parse(RedisAddress asked, String nodes) {
     return nodes
@@ -48,7 +52,7 @@ record RedisClusterNode(
     if (port < 1 || port > 65_535) {
       return null;
     }
-    // A certificate is for a name.
+    // With TLS, prefer the host name, because certificates are issued for names.
     boolean byName = asked.tls() && parts.group(3) != null && !parts.group(3).isEmpty();
     return asked.at(parts.group(byName ? 3 : 1), port);
   }

@@ -11,21 +11,27 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Runs the stages of a copy from a Redis or into one. A Redis Cluster has a shard for each master.
+ * Runs a live migration from or to Redis: the initial copy, the replication of changes, and the
+ * cutover (a final comparison after the application's writers have stopped). A Redis Cluster has
+ * one shard per master; any other server is a single shard.
  */
 public final class RedisMigration implements AutoCloseable {
   /**
-   * The names of changed keys may take this share of the heap in a feed, and as much again after.
+   * The names of changed keys may use a tenth of the heap in the feeds, and as much again while
+   * they await copying.
    */
   private static final int HEAP_SHARE = 10;
 
   private static final int MAX_FAILOVERS_AFTER_STOP = 3;
 
   /**
-   * @param overwrites whether the target may have keys
-   * @param prunes the same, and those that the source lacks are deleted
-   * @param once whether the writers have stopped already
-   * @param comparesAll whether all keys are compared after the stop in any case
+   * The options of a migration.
+   *
+   * @param overwrites whether the target may already have keys
+   * @param prunes whether the target may already have keys, and those that the source lacks are
+   *     deleted
+   * @param once whether the writers have already stopped, so that no changes need replicating
+   * @param comparesAll whether the cutover always compares all keys
    */
   public record Settings(boolean overwrites, boolean prunes, boolean once, boolean comparesAll) {}
 
@@ -37,7 +43,7 @@ public final class RedisMigration implements AutoCloseable {
   private final Set<String> announcedReasons = new HashSet<>();
   private final ReplicationLoop loop;
 
-  /** True if the source came back with fewer keys before all had been copied once. */
+  /** Whether the source restarted with fewer keys before the initial copy was complete. */
   private boolean hasLostKeys;
 
   public RedisMigration(Settings settings, MigrationHost host) {
@@ -47,7 +53,10 @@ public final class RedisMigration implements AutoCloseable {
     this.loop = new ReplicationLoop(shards, host);
   }
 
-  /** All shards have one scope but for their slots, and each has its own connection to a target. */
+  /**
+   * Adds a shard. All shards must select the same keys apart from their slots, and each needs a
+   * separate connection to the target.
+   */
   public void add(ShardCopy copy, ChangeFeed changes) {
     shards.add(new ChangeReplicator(copy, changes, settings.prunes(), host, report::announce));
     libraries.add(new CopiedLibraries(settings.overwrites() || settings.prunes()));
@@ -94,9 +103,9 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   /**
-   * Several copies with {@code --overwrite} may start together on an empty target. Keys that only
-   * the target has are then another's, provided that no deletion at this source can have been
-   * missed.
+   * Returns whether the target may legitimately have keys that the source lacks. Several migrations
+   * with {@code --overwrite} may start together on an empty target. Such keys then belong to
+   * another migration, provided that no deletion at this source can have been missed.
    */
   private boolean mayHaveOwnKeys(boolean hadKeys) {
     return hadKeys
@@ -121,7 +130,7 @@ public final class RedisMigration implements AutoCloseable {
                 "note: all keys will be compared after the writers stop, because " + why + "."));
   }
 
-  /** Returns whether the target has keys. */
+  /** Returns whether the target already has keys, and throws if the settings forbid that. */
   private boolean checkTarget() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       CopyTarget target = shard.copy.target;
@@ -162,7 +171,10 @@ public final class RedisMigration implements AutoCloseable {
     return copied;
   }
 
-  /** A comparison counts only if its servers are confirmed as the masters afterwards. */
+  /**
+   * Runs the cutover, and repeats it after a failover. A comparison is valid only if its servers
+   * are still the masters afterwards.
+   */
   private CutoverOutcome cutOverAtCurrentMasters(boolean hadKeys) throws InterruptedException {
     for (int attempt = 0; attempt <= MAX_FAILOVERS_AFTER_STOP; attempt++) {
       long before = failovers();
@@ -212,9 +224,9 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   /**
-   * Returns what the source has beside its keys, and the target lacks.
+   * Returns the source's function libraries and search indexes that the target lacks.
    *
-   * @param loads whether libraries are copied, and not only named
+   * @param loads whether to copy the libraries instead of only reporting them
    */
   private Set<String> missingFeatures(boolean loads) throws InterruptedException {
     Set<String> missing = new LinkedHashSet<>();
@@ -233,7 +245,9 @@ public final class RedisMigration implements AutoCloseable {
     return missing;
   }
 
-  /** Returns why the result is not Equal, apart from single keys and writers. */
+  /**
+   * Returns the reasons why the sides are not equal, other than individual keys and active writers.
+   */
   private List<String> obstacles(CutoverOutcome end, boolean leavesDatabases)
       throws InterruptedException {
     List<String> obstacles =
@@ -257,7 +271,8 @@ public final class RedisMigration implements AutoCloseable {
       obstacles.add(
           "Keys may have been deleted at the source without a notification, and their copies remain.");
     }
-    // Functions and indexes serve a whole server. Where keys stay, they may be another program's.
+    // Functions and indexes belong to a whole server. If some keys are not migrated, they may serve
+    // another application.
     boolean leavesKeys =
         !first().scope.isWhole()
             && (leavesDatabases

@@ -9,20 +9,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a copy concerns, on both sides.
+ * Selects the keys that a live Redis migration covers, on both sides.
  *
- * @param database null = all
- * @param slots those of one master of a Redis Cluster; null = all
+ * @param database the database number, or null for all databases
+ * @param slots the slots of one Redis Cluster master, or null for all slots
  */
 public record RedisScope(@Nullable Integer database, String prefix, @Nullable BitSet slots) {
   static final int SLOTS = 16_384;
 
-  /** The slots of the node that has answered CLUSTER NODES with this text. */
+  /** Returns the slots of the node that sent the given CLUSTER NODES reply. */
   public static BitSet ownSlots(String nodes) {
     return slots(ownWords(nodes));
   }
 
-  /** The slots that these words of a node's line name. */
+  /** Parses the slot numbers and ranges among the fields of a CLUSTER NODES line. */
   static BitSet slots(Stream<String> words) {
     BitSet slots = new BitSet(SLOTS);
     words
@@ -33,7 +33,10 @@ public record RedisScope(@Nullable Integer database, String prefix, @Nullable Bi
     return slots;
   }
 
-  /** Whether that node has just these slots, and none is on its way to it or from it. */
+  /**
+   * Returns whether the node that sent a CLUSTER NODES reply owns exactly the given slots, and is
+   * not importing or migrating any.
+   */
   static boolean keeps(String nodes, BitSet slots) {
     return ownSlots(nodes).equals(slots) && ownWords(nodes).noneMatch(word -> word.startsWith("["));
   }
@@ -46,7 +49,7 @@ public record RedisScope(@Nullable Integer database, String prefix, @Nullable Bi
         .flatMap(words -> words.stream().skip(8));
   }
 
-  /** Whether all keys of the source belong to the copy. */
+  /** Returns whether the scope has neither a database filter nor a prefix filter. */
   boolean isWhole() {
     return database == null && prefix.isEmpty();
   }
@@ -68,7 +71,7 @@ public record RedisScope(@Nullable Integer database, String prefix, @Nullable Bi
     return IntStream.range(0, count).filter(this::has).boxed().toList();
   }
 
-  /** For SCAN. */
+  /** Returns the MATCH pattern for SCAN. */
   String pattern() {
     return prefix.replaceAll("[*?\\[\\]\\\\]", "\\\\$0") + "*";
   }

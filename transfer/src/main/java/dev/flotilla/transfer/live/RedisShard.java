@@ -16,17 +16,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server with its share of a Redis's keys.
+ * A Redis server and the slots that it holds.
  *
- * @param slots those of one master of a Redis Cluster; null = it has all keys
+ * @param slots the slots of a Redis Cluster master, or null if the server has all keys
  */
 public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
 
   /**
-   * The server itself, or all masters of its Redis Cluster. They are reached with its login.
+   * Returns the given server, or all masters if it belongs to a Redis Cluster. The masters are
+   * accessed with the same credentials.
    *
-   * @param advice if the masters do not have all slots
-   * @throws TransferException if it is a Sentinel, or the masters do not have all slots
+   * @param advice the advice to show if the masters do not cover all slots
+   * @throws TransferException if the server is a Sentinel, or the masters do not cover all slots
    */
   public static List<RedisShard> all(RedisEndpoint named, Map<String, String> info, String advice) {
     if ("sentinel".equals(info.get("redis_mode")) || "sentinel".equals(info.get("server_mode"))) {

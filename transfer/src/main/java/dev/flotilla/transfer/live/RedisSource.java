@@ -15,8 +15,9 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Finds out what there is to read in a source, and whether what was read is whole and current.
- * Where that is not proven, a method returns a <em>doubt</em>: sentences with the cause and advice.
+ * The source server of a live Redis migration. Discovers the databases to read, and checks that
+ * what was read is complete and current. A check that cannot establish this returns a message with
+ * the cause and advice.
  */
 public sealed class RedisSource permits OwnSource {
   public static final String NO_MASTER =
@@ -27,7 +28,7 @@ public sealed class RedisSource permits OwnSource {
   private static final int MAX_DATABASES = 1_024;
   private static final Duration PAUSE = Duration.ofMillis(250);
 
-  /** A minute, after which a replica itself gives its master up, unless told otherwise. */
+  /** The number of polls in one minute, which is Redis's default replication timeout. */
   private static final int MAX_POLLS = 240;
 
   final RedisEndpoint server;
@@ -38,7 +39,10 @@ public sealed class RedisSource permits OwnSource {
     this.scope = scope;
   }
 
-  /** Fails like a broken connection while the source loads its keys, so that callers wait. */
+  /**
+   * Returns the source's INFO. Throws {@link OutageException} while the source is loading its data,
+   * so that callers retry.
+   */
   SourceState state() {
     SourceState state = new SourceState(server.info(), server.connections());
     if (state.isLoading()) {
@@ -48,8 +52,8 @@ public sealed class RedisSource permits OwnSource {
   }
 
   /**
-   * All databases of the scope that may have keys. INFO alone cannot tell: some servers list none,
-   * or only the first.
+   * Returns all databases in the scope that may have keys. INFO is not sufficient, because some
+   * servers list no databases, or only the first.
    */
   List<Integer> databases(SourceState state) {
     Integer only = scope.database();
@@ -59,7 +63,7 @@ public sealed class RedisSource permits OwnSource {
     SortedSet<Integer> databases = state.listedDatabases();
     boolean isListed = !databases.isEmpty();
     databases.add(0);
-    // Some servers answer OK to any SELECT, and stay in their only database.
+    // Some servers reply OK to any SELECT, but stay in their only database.
     boolean hasMore = server.select(-1).isPresent();
     for (int next = 1; hasMore && (!isListed || next < CommandContext.DATABASES); next++) {
       Optional<String> refusal =
@@ -77,7 +81,10 @@ public sealed class RedisSource permits OwnSource {
     return List.copyOf(databases);
   }
 
-  /** A replica takes its link for good long after the master has become silent. */
+  /**
+   * Waits until a replica receives data from its master, and returns a message if it does not. A
+   * replica reports its link as up long after the master has become unresponsive.
+   */
   Optional<String> awaitMaster(MigrationHost host) throws InterruptedException {
     SourceState earlier = state();
     SourceState now = earlier;
@@ -92,7 +99,7 @@ public sealed class RedisSource permits OwnSource {
     return Optional.of(NO_MASTER + " " + NO_MASTER_ADVICE);
   }
 
-  /** Why a key that the source lacks in this state may exist all the same. */
+  /** Returns why the source may be missing keys in the given state, if there is such a reason. */
   Optional<String> doubt(SourceState now) {
     if (now.lacksItsMaster()) {
       return Optional.of(NO_MASTER + " " + NO_MASTER_ADVICE);
@@ -105,10 +112,11 @@ public sealed class RedisSource permits OwnSource {
   }
 
   /**
-   * A proxy may scan only one of its servers, and a server may hide keys from a user.
+   * Returns a message if a scan returned fewer keys than the source counts. A proxy may scan only
+   * one of its servers, and a server may hide keys from a user.
    *
-   * @param seen how many keys a scan of the database has shown
-   * @param before the state in which that scan began
+   * @param seen the number of keys that the scan of the database returned
+   * @param before the source's state when that scan began
    */
   Optional<String> doubtOfScan(int database, long seen, SourceState before) {
     if (!scope.prefix().isEmpty()) {
@@ -128,7 +136,7 @@ public sealed class RedisSource permits OwnSource {
                 .formatted(seen, counted, database));
   }
 
-  /** Counts the keys of a database; 0 if the server refuses. */
+  /** Returns the number of keys in a database, or 0 if the server rejects the request. */
   long size(int database) {
     return server.select(database).isEmpty()
             && server.in(database).ask("DBSIZE") instanceof Reply.Int size
@@ -136,13 +144,13 @@ public sealed class RedisSource permits OwnSource {
         : 0;
   }
 
-  /** Counts the keys of each database that has some, and that the scope leaves out. */
+  /** Returns the number of keys in each non-empty database outside the scope. */
   Map<Integer, Long> databasesLeftOut() {
     Map<Integer, Long> sizes = new TreeMap<>();
     if (scope.database() != null) {
       SourceState state = state();
       state.listedDatabases().forEach(database -> sizes.put(database, state.keys(database)));
-      // Some servers answer OK to any SELECT, and stay in their only database.
+      // Some servers reply OK to any SELECT, but stay in their only database.
       if (server.select(-1).isPresent()) {
         IntStream.range(0, CommandContext.DATABASES)
             .filter(database -> !scope.has(database))
@@ -155,7 +163,7 @@ public sealed class RedisSource permits OwnSource {
     return sizes;
   }
 
-  /** Waits until every acknowledged write has reached the change feed's source. */
+  /** Waits until every acknowledged write is visible to the change feed. */
   void awaitAcknowledgedWrites() {}
 
   /** Counts the keys of the scope's databases. */

@@ -6,12 +6,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Shares one thread between the passes over all keys and the changes of all shards. */
+/**
+ * Interleaves, on one thread, a live Redis migration's full scans with rounds that replicate the
+ * changes of all shards.
+ */
 final class ReplicationLoop {
   private static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration STOP_POLL = Duration.ofMillis(20);
 
-  /** A round that takes longer shows that changes come about as fast as they are copied. */
+  /**
+   * The round duration below which replication counts as caught up. A longer round shows that
+   * changes arrive about as fast as they are copied.
+   */
   private static final Duration CAUGHT_UP = Duration.ofSeconds(2);
 
   private static final int MAX_ROUNDS_TO_CATCH_UP = 10;
@@ -27,7 +33,10 @@ final class ReplicationLoop {
     this.endedAtNanos = host.nanoTime();
   }
 
-  /** Is called between the batches of a pass, which keeps at least a third of the time. */
+  /**
+   * Runs a round if one is due. Called between the batches of a scan, which is left at least a
+   * third of the time.
+   */
   void replicateIfDue() throws InterruptedException {
     if (host.nanoTime() - endedAtNanos >= Math.max(INTERVAL.toNanos(), roundNanos / 2)) {
       replicate();
@@ -45,8 +54,8 @@ final class ReplicationLoop {
   }
 
   /**
-   * Verifies the shards, tells the operator when to stop the writers, and follows the changes until
-   * then.
+   * Verifies the shards, prompts the operator to stop the application's writers, and replicates
+   * changes until the operator requests the cutover.
    */
   void follow(BooleanSupplier isStopped, Runnable afterRound, Runnable beforePrompt)
       throws InterruptedException {
@@ -83,7 +92,10 @@ final class ReplicationLoop {
     }
   }
 
-  /** Returns why all keys must be compared after the stop. */
+  /**
+   * Returns why the shards cannot be verified in advance, so that the cutover must compare all
+   * keys.
+   */
   Optional<String> whyUnverifiable() {
     return shards.stream().flatMap(shard -> shard.whyUnverifiable().stream()).findFirst();
   }
@@ -98,7 +110,8 @@ final class ReplicationLoop {
       shard.compareAll((sourceKeys, targetKeys) -> {
         progress.advance(sourceKeys, targetKeys);
         replicateIfDue();
-        // After an early stop, finishing this pass is still the shortest way, if it can count.
+        // If the cutover is requested early, finishing this scan is still fastest, provided that it
+        // can verify the shards.
         return !isStopped.getAsBoolean() || whyUnverifiable().isEmpty();
       });
     }

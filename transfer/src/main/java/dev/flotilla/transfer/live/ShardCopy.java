@@ -29,26 +29,30 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies and compares batches of keys between two servers, and retries through outages. It only
- * reads the source. A Redis Cluster has one of these for each master.
+ * Copies and compares batches of keys between the source and the target of a live Redis migration,
+ * retrying through outages. The source is never modified. A Redis Cluster has one instance per
+ * master.
  */
 public final class ShardCopy implements AutoCloseable {
   private static final int MAX_BATCH_KEYS = 1_000;
   private static final int FIRST_BATCH_KEYS = 125;
 
-  /** A whole pipeline is sent before its replies are read, so it must fit the sockets' buffers. */
+  /**
+   * The limit on the key names in a batch. A whole pipeline is sent before its replies are read, so
+   * it must fit in the socket buffers.
+   */
   private static final int MAX_BATCH_NAME_BYTES = 128 << 10;
 
   private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
   private static final Duration PAUSE = Duration.ofMillis(250);
 
-  /** Work that is safe to repeat from its start. */
+  /** An operation that is safe to retry from the start. */
   interface Step<T> {
     T run() throws InterruptedException;
   }
 
   interface BatchVisitor {
-    /** Returns whether further batches are wanted. */
+    /** Processes a batch, and returns whether to continue. */
     boolean visit(List<ByteString> keys) throws InterruptedException;
   }
 
@@ -56,7 +60,7 @@ public final class ShardCopy implements AutoCloseable {
   final CopyTarget target;
   final RedisScope scope;
 
-  /** The source when the copy began. */
+  /** The source's state when the migration began. */
   final SourceState first;
 
   final FailoverMonitor failovers;
@@ -68,20 +72,26 @@ public final class ShardCopy implements AutoCloseable {
   private @Nullable DirectWrites direct;
   private @Nullable DirectReads directReads;
 
-  /** Null until the servers were probed with the first key. */
+  /**
+   * The handling of hash field expiry, or null until the servers have been probed with the first
+   * key.
+   */
   private @Nullable FieldDeadlines deadlines;
 
   private @Nullable String whyDeadlinesAreLost;
   private long outages;
   private boolean hasSeenOtherPrefix;
 
-  /** The source that has named the keys at hand, by a scan or by notifications. */
+  /**
+   * The state of the source that reported the keys being processed, through a scan or
+   * notifications.
+   */
   private SourceState atScanStart;
 
-  /** True if the source has restarted or failed over since {@link #atScanStart}. */
+  /** Whether the source has restarted or failed over since {@link #atScanStart}. */
   private boolean isReplaced;
 
-  /** The latest state of the first source, or of a replica that was promoted in its place. */
+  /** The latest state of the original source, or of a replica that was promoted in its place. */
   private SourceState lineage;
 
   private long failoversOfLineage;
@@ -98,24 +108,27 @@ public final class ShardCopy implements AutoCloseable {
     this.failovers = new FailoverMonitor(target.isOurs() ? source.server : target.server(), host);
   }
 
-  /** Lets untracked writes bypass this cluster's Redis port; null for none. */
+  /**
+   * Sets the fast path that writes to Flotilla with the native protocol while client tracking is
+   * off, or null for none.
+   */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     direct = writes;
     return this;
   }
 
-  /** Lets reads of this cluster bypass its Redis port; null for none. */
+  /** Sets the fast path that reads from Flotilla with the native protocol, or null for none. */
   public ShardCopy withDirectReads(@Nullable DirectReads reads) {
     directReads = reads;
     return this;
   }
 
-  /** Tells the listener of each key that is read at the source from now on. */
+  /** Sets a listener that is notified of each key subsequently read from the source. */
   void onRead(BiConsumer<Integer, RespKey> listener) {
     readKeys = listener;
   }
 
-  /** Repeats a step while a server restarts or has no leader. */
+  /** Runs a step, and retries it while a server restarts or has no leader. */
   <T> T retrying(Step<T> step) throws InterruptedException {
     long firstFailure = 0;
     for (int attempt = 1; ; attempt++) {
@@ -135,7 +148,7 @@ public final class ShardCopy implements AutoCloseable {
         } else if (host.nanoTime() - firstFailure > MAX_OUTAGE.toNanos()) {
           throw new RefusalException(String.valueOf(e.getMessage()), e);
         } else if (host.nanoTime() - firstFailure > RedisLink.CALL_TIMEOUT.toNanos()) {
-          close(); // a new connection may reach a server that works
+          close(); // a new connection may reach a healthy server
         }
         host.sleep(PAUSE);
       }
@@ -148,7 +161,8 @@ public final class ShardCopy implements AutoCloseable {
 
   private SourceState readState() {
     SourceState now = source.state();
-    // A master that restarts from an old snapshot claims the history too, but keeps its address.
+    // Require an observed failover: a master restarted from an old snapshot also reports the old
+    // replication id, but keeps its address.
     if (now.continues(lineage)
         || (failovers.count() > failoversOfLineage && now.wasPromotedFrom(lineage))) {
       lineage = now;
@@ -158,20 +172,23 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /**
-   * Returns false if the source has restarted, or was replaced by another server than its replica.
+   * Returns false if the source has restarted, or was replaced by a server other than its replica.
    */
   boolean hasKeptItsData(SourceState latest) {
     return latest.continues(lineage);
   }
 
-  /** Marks the start of a scan: a key that this incarnation of the source lacks was deleted. */
+  /**
+   * Records the source's state at the start of a scan. Until the source restarts or is replaced, a
+   * key that it lacks counts as deleted.
+   */
   SourceState beginScan() throws InterruptedException {
     atScanStart = state();
     isReplaced = false;
     return atScanStart;
   }
 
-  /** Returns whether a scan of an import's source has shown a key without the scope's prefix. */
+  /** Returns whether a scan of an import's source has returned a key outside the scope's prefix. */
   boolean hasSeenOtherPrefix() {
     return hasSeenOtherPrefix;
   }
@@ -180,15 +197,21 @@ public final class ShardCopy implements AutoCloseable {
     return isReplaced;
   }
 
-  /** Makes keys what they are in the source, which may lack them. Returns why some are not. */
+  /**
+   * Copies the keys to the target, and deletes those that the source lacks. Returns the reason for
+   * each key that could not be copied.
+   */
   Map<ByteString, String> write(int database, List<ByteString> keys, boolean isTracked)
       throws InterruptedException {
     return write(database, keys, isTracked, _ -> false);
   }
 
   /**
-   * @param isTracked whether the writes must use the port, so that client tracking skips them
-   * @param setsAside selects keys that the caller writes in another way
+   * Copies the keys, except for those that the caller handles separately.
+   *
+   * @param isTracked whether the writes must use the Redis connection, so that client tracking
+   *     (with NOLOOP) ignores them
+   * @param setsAside selects the keys to skip
    */
   Map<ByteString, String> write(
       int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> setsAside)
@@ -201,7 +224,7 @@ public final class ShardCopy implements AutoCloseable {
             .filter(key -> !key.isAbsent())
             .collect(Collectors.toMap(RespKey::name, _ -> target.lacksDatabase(), (one, _) -> one));
       }
-      // A key that one source has named and the next one lacks was lost, not deleted.
+      // A key that is absent after the source was restarted or replaced was lost, not deleted.
       if (read.stream().anyMatch(RespKey::isAbsent)
           && !source.state().continues(atScanStart)
           && !hasKeptItsData(readState())) {
@@ -233,7 +256,8 @@ public final class ShardCopy implements AutoCloseable {
         }
         return result;
       }
-      // An interrupted attempt may have left gaps among the entries.
+      // After an outage, compare all stream entries, because the interrupted attempt may have left
+      // gaps.
       DeltaSync.Result result =
           DeltaSync.run(
               original,
@@ -269,7 +293,10 @@ public final class ShardCopy implements AutoCloseable {
     });
   }
 
-  /** Returns the hashes among these keys whose deadlines are not copied, each with a reason. */
+  /**
+   * Returns the hashes among the given keys whose field expiry times are not copied, each with a
+   * reason.
+   */
   Map<ByteString, String> expiringFields(int database, List<ByteString> keys, SourceState state)
       throws InterruptedException {
     String reason = whyDeadlinesAreLost;
@@ -280,7 +307,7 @@ public final class ShardCopy implements AutoCloseable {
             : Map.of());
   }
 
-  /** Returns those of the target's keys that are not about to expire. */
+  /** Returns the given keys that exist in the target and are not about to expire. */
   List<ByteString> lastingInTarget(int database, List<ByteString> keys)
       throws InterruptedException {
     return retrying(() ->
@@ -311,7 +338,10 @@ public final class ShardCopy implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the keys that can be read past the port, which are none if the server is a Redis. */
+  /**
+   * Reads as many keys as possible with the native protocol. Returns an empty map unless the server
+   * is Flotilla.
+   */
   private Map<ByteString, RespKey> readDirectly(
       RedisEndpoint server, int database, List<ByteString> names, LongSupplier clock) {
     if (directReads == null
@@ -360,7 +390,8 @@ public final class ShardCopy implements AutoCloseable {
         copiedNames.add(database, key.name());
       }
     }
-    // Values that find no room are transferred twice, so batches follow their size.
+    // Adapt the batch size to the values, because a value that exceeds the reply memory limit is
+    // transferred twice.
     long fitting = keys.stream().filter(key -> !key.lackedRoom()).count();
     if (fitting < keys.size() - 1) {
       batchKeys = (int) Math.max(1, fitting / 2);
@@ -379,13 +410,16 @@ public final class ShardCopy implements AutoCloseable {
         target.server().in(database), target.maxValueBytes(), target.isOurs(), clock);
   }
 
-  /** Returns how many keys the server has shown; -1 if the visitor has ended the scan. */
+  /**
+   * Scans a database. Returns the number of keys that the server returned, or -1 if the visitor
+   * stopped the scan.
+   */
   long scan(RedisEndpoint server, int database, BatchVisitor visitor) throws InterruptedException {
     long seen = 0;
     String cursor = "0";
     do {
       boolean listsAll = target.isOurs() && server.equals(source.server) && !hasSeenOtherPrefix;
-      // Redis returns a few more keys than it is asked for, and they should still be one batch.
+      // Redis may return slightly more keys than COUNT, and they should still fit in one batch.
       Object[] scan = {
         "SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20
       };
@@ -401,7 +435,7 @@ public final class ShardCopy implements AutoCloseable {
     return seen;
   }
 
-  /** Returns false if the visitor has stopped. */
+  /** Passes the keys to the visitor in batches, and returns false if the visitor stopped early. */
   boolean inBatches(List<ByteString> keys, BatchVisitor visitor) throws InterruptedException {
     for (int from = 0, to = 0; from < keys.size(); from = to) {
       for (long bytes = 0;

@@ -6,14 +6,24 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/** Finishes verified shards after the stop, by comparing only the keys that may have changed. */
+/**
+ * Completes a live Redis migration after the application's writers have stopped, by comparing only
+ * the keys that may have changed. Requires verified shards: all keys were compared earlier, and no
+ * change has been missed since.
+ */
 final class ShortCutover {
-  /** The work may take only milliseconds, in which a forgotten writer would not show. */
+  /**
+   * The minimum time to watch for writes. The comparison may take only milliseconds, too short to
+   * detect a writer that is still running.
+   */
   private static final Duration MIN_OBSERVATION = Duration.ofMillis(500);
 
   private static final int MAX_GROUP_ROUNDS = 3;
 
-  /** Keys go on expiring, so a few further rounds of repairs do not prove a writer. */
+  /**
+   * The limit on repair rounds. Keys keep expiring, so a few extra rounds do not indicate an active
+   * writer.
+   */
   private static final int MAX_REPAIR_ROUNDS = 8;
 
   private final List<ChangeReplicator> shards;
@@ -26,9 +36,9 @@ final class ShortCutover {
   }
 
   /**
-   * Call after the changes from before the stop were collected.
+   * Runs the cutover. The changes made before the writers stopped must already have been collected.
    *
-   * @return empty if only a comparison of all keys can decide
+   * @return the outcome, or empty if a comparison of all keys is needed
    */
   Optional<CutoverOutcome> run() throws InterruptedException {
 
@@ -61,7 +71,8 @@ final class ShortCutover {
     if (found.stream().anyMatch(Findings::mayLackKeys)) {
       return Optional.empty();
     }
-    // No server counts the keys of a prefix, so their number is that of the last full comparison.
+    // No server counts keys by prefix, so with a prefix use the count from the last full
+    // comparison.
     long counted =
         shards.getFirst().copy.scope.prefix().isEmpty()
             ? PassProgress.countKeys(shards)
@@ -77,7 +88,10 @@ final class ShortCutover {
             isStillWritten));
   }
 
-  /** Repairs until no key is left or a writer shows. Returns false if neither result is reached. */
+  /**
+   * Repairs until no dirty key is left or an active writer is detected. Returns false if neither
+   * happens.
+   */
   private boolean repairAll() throws InterruptedException {
     for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
       for (ChangeReplicator shard : shards) {
@@ -110,8 +124,9 @@ final class ShortCutover {
   }
 
   /**
-   * Consumers send no notifications, so the source's count of writes must rule them out. If it has
-   * none, or counts other keys too, two readings of the groups must agree instead.
+   * Returns whether stream consumers may still be active. Consumers trigger no notifications, so
+   * the source's write counter must rule them out. If there is no counter, or it includes other
+   * keys, two reads of the consumer groups must agree instead.
    */
   private boolean mayHaveSilentWrites(
       List<SourceState> before, List<SourceState> after, boolean readingsAgree) {

@@ -18,7 +18,10 @@ import java.util.stream.Stream;
  * wins, and a node that reaches only a minority of the masters is ignored.
  */
 final class SlotOwnerLocator implements MasterLocator {
-  /** A replaced master may not know it yet, so a second node is asked too. */
+  /**
+   * The number of nodes to query. One is not enough, because a master may not know yet that it was
+   * replaced.
+   */
   private static final int WANTED_ANSWERS = 2;
 
   private final Function<RedisAddress, String> clusterNodes;
@@ -26,7 +29,9 @@ final class SlotOwnerLocator implements MasterLocator {
   private RedisClusterNode master;
 
   /**
-   * @param clusterNodes sends CLUSTER NODES to a node
+   * Creates a locator.
+   *
+   * @param clusterNodes sends CLUSTER NODES to a node and returns the reply
    */
   SlotOwnerLocator(
       RedisClusterNode master,
@@ -73,7 +78,7 @@ final class SlotOwnerLocator implements MasterLocator {
       throw new OutageException(node + " reaches only a minority of the masters", null);
     }
     for (RedisClusterNode owner : owners) {
-      // A master with other slots is the result of resharding, which a copy does not follow.
+      // A master with different slots results from resharding, which a migration does not follow.
       if (owner.slots().equals(master.slots())
           && owner.epoch() > master.epoch()
           && !owner.id().equals(master.id())

@@ -12,10 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a source's INFO tells at one moment. Any field may be missing, because other servers and
- * proxies speak Redis's protocol too.
+ * The INFO reply of a live migration's source at one moment. Any field may be missing, because the
+ * source may be a Redis-compatible server or a proxy.
  *
- * @param connection which of the connections to the source has answered
+ * @param connection the sequence number of the connection that returned the reply
  */
 public record SourceState(Map<String, String> info, long connection) {
   private static final Pattern DATABASE = Pattern.compile("db\\d{1,9}");
@@ -32,7 +32,10 @@ public record SourceState(Map<String, String> info, long connection) {
     return isReplica() && (is("master_link_status", "down") || is("master_sync_in_progress", "1"));
   }
 
-  /** A master pings its replicas, so an idle one is heard too. True if INFO cannot tell. */
+  /**
+   * Returns whether a replica has received data from its master since {@code earlier}; even an idle
+   * master sends pings. Returns true for a master, or if INFO does not say.
+   */
   boolean hasHeardItsMasterSince(SourceState earlier) {
     OptionalLong silence = number("master_last_io_seconds_ago");
     return !isReplica()
@@ -42,8 +45,8 @@ public record SourceState(Map<String, String> info, long connection) {
   }
 
   /**
-   * Whether neither it nor its master has restarted or failed over. Without an id of the process,
-   * only an unbroken connection shows that.
+   * Returns whether neither the server nor its master has restarted or failed over since {@code
+   * earlier}. Without a {@code run_id}, only an uninterrupted connection proves that.
    */
   boolean continues(SourceState earlier) {
     return (info.containsKey("run_id")
@@ -54,8 +57,9 @@ public record SourceState(Map<String, String> info, long connection) {
   }
 
   /**
-   * Whether any key was written, flushed, swapped or evicted; false if INFO cannot tell. A save
-   * resets the count of changes, so it may hide a write and counts as one.
+   * Returns whether any key was written, flushed, swapped or evicted since {@code earlier}, or
+   * false if INFO does not say. A save resets the change counter and may hide a write, so it counts
+   * as one.
    */
   boolean wasWrittenSince(SourceState earlier) {
     return !Stream.of("rdb_changes_since_last_save", "rdb_last_save_time", "evicted_keys")
@@ -66,7 +70,10 @@ public record SourceState(Map<String, String> info, long connection) {
     return number("rdb_changes_since_last_save").isPresent();
   }
 
-  /** Empty if no database has keys, or if the server does not list them. */
+  /**
+   * Returns the databases that INFO lists, which are none if all are empty or the server does not
+   * list them.
+   */
   SortedSet<Integer> listedDatabases() {
     return info.keySet().stream()
         .filter(DATABASE.asMatchPredicate())
@@ -74,7 +81,10 @@ public record SourceState(Map<String, String> info, long connection) {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The keys without an expiry. The others are counted for a while after they have gone. */
+  /**
+   * Returns the number of keys without a TTL. The count of the other keys is unreliable, because it
+   * includes expired keys for a while.
+   */
   OptionalLong lastingKeys(int database) {
     Optional<Long> keys = count(database, "keys");
     return keys.isEmpty()
@@ -94,7 +104,10 @@ public record SourceState(Map<String, String> info, long connection) {
     return count(database, "keys").orElse(0L);
   }
 
-  /** Redis and Valkey have different names for it. */
+  /**
+   * Returns the number of hashes with expiring fields, which Redis and Valkey report under
+   * different names.
+   */
   Optional<Long> hashesWithExpiringFields(int database) {
     return count(database, "(?:subexpiry|keys_with_volatile_items)");
   }
@@ -121,7 +134,7 @@ public record SourceState(Map<String, String> info, long connection) {
     return Objects.equals(info.get(field), other.info.get(field));
   }
 
-  /** Returns whether this server took over the replication history of that master. */
+  /** Returns whether this server took over the replication history of the given master. */
   boolean wasPromotedFrom(SourceState master) {
     String history = master.info.get("master_replid");
     return history != null && is("master_replid2", history);

@@ -12,12 +12,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the keys that others change in the target after they were compared. It uses client
- * tracking, which needs no setting, and which leaves out the copy's own writes. Tracking names no
- * database, so all keys are reported in database 0.
+ * Reports the keys that other clients change in the target of a live Redis migration after they
+ * were compared. Uses client tracking, which needs no server configuration and omits the
+ * migration's own writes. Invalidation messages carry no database number, so all keys are reported
+ * in database 0.
  */
 final class TargetChanges implements AutoCloseable {
-  /** Behind a proxy, it takes some attempts until both connections reach the same balancer. */
+  /**
+   * The limit on connection attempts. Behind a proxy, it may take several before both connections
+   * reach the same balancer.
+   */
   private static final int MAX_CONNECTS = 32;
 
   private static final Pattern UNREPORTED = Pattern.compile("swapdb");
@@ -33,7 +37,8 @@ final class TargetChanges implements AutoCloseable {
   private long evictedKeys;
 
   /**
-   * How often the balancer's watch had started; null for Redis, and for a balancer of release 0.5.
+   * The number of times that the balancer had started the watch that feeds its invalidations, as of
+   * the subscription; a restart may lose some. Null for Redis, and for a balancer of release 0.5.
    */
   private volatile @Nullable String watchStarts;
 
@@ -45,7 +50,7 @@ final class TargetChanges implements AutoCloseable {
     this.scope = scope;
   }
 
-  /** Returns false if the target does not offer tracking. */
+  /** Starts tracking, and returns false if the target does not support it. */
   boolean subscribe(long maxBytes) {
     close();
     server.close(); // an interrupted attempt may have turned tracking on
@@ -85,15 +90,18 @@ final class TargetChanges implements AutoCloseable {
           .filter(scope::hasName)
           .forEach(name -> batch.add(new DatabaseKey(0, name), false, false));
     } else if (watchStarts == null) {
-      // Flotilla also sends this message when its watch is only late, so its statistics decide.
+      // An invalidation without keys means a flush. Flotilla also sends one when its watch merely
+      // lags, so its statistics are used instead where available.
       batch.loss = target.isOurs() ? MISSED : "The target was flushed";
     }
   }
 
   /**
-   * After a batch with a loss, all batches are empty until the next subscription.
+   * Returns the changes since the previous call. After a batch that reports missed changes, all
+   * batches are empty until the next subscription.
    *
-   * @param upToNow whether late invalidations count as an outage, so that the caller waits for them
+   * @param upToNow whether lagging invalidations count as an outage, so that the caller waits for
+   *     them
    */
   ChangeBatch take(boolean upToNow) throws InterruptedException {
     ChangeSubscription open = subscription;
@@ -101,7 +109,8 @@ final class TargetChanges implements AutoCloseable {
       return new ChangeBatch(0);
     }
     String loss = target.isOurs() ? missedInvalidations(upToNow) : unreportedChange();
-    server.ask("PING"); // keeps the tracking connection from a timeout, and shows if it is broken
+    // Prevents an idle timeout of the tracking connection, and detects whether it is broken.
+    server.ask("PING");
     if (server.connections() != connection || !open.catchUp()) {
       loss = "The connection to " + target.name() + " was lost";
     }

@@ -1,36 +1,39 @@
 /**
- * A live migration from or to Redis: a snapshot copy, change data capture, and a verification.
+ * Live migration from or to Redis: a snapshot copy, change data capture, and verification. Unlike
+ * log-based replication, it copies the current state of changed keys rather than operations,
+ * because Redis has no revisions.
  *
  * <ol>
  *   <li>{@link dev.flotilla.transfer.live.KeyspacePass} copies all keys. Meanwhile a {@link
- *       dev.flotilla.transfer.live.ChangeFeed} names those that change, and {@link
- *       dev.flotilla.transfer.live.ChangeReplicator} reads and copies them again. Redis has no
- *       revisions, so states are copied, not operations.
- *   <li>A second pass compares both sides while the application still writes. From then on, every
- *       key is equal, or is named by a feed, or is a stream with consumer groups, whose commands
- *       such as XACK send no notification. A second feed names the keys that others change in the
- *       target.
- *   <li>After the writers have stopped, only those keys are copied and compared.
+ *       dev.flotilla.transfer.live.ChangeFeed} reports the keys that change, and {@link
+ *       dev.flotilla.transfer.live.ChangeReplicator} copies them again.
+ *   <li>A second pass compares both sides while the application is still writing. A second feed
+ *       reports the keys that other clients change in the target. From then on, every key is equal
+ *       on both sides, is reported by a feed, or is a stream with consumer groups, whose commands
+ *       such as XACK send no notification.
+ *   <li>At cutover, after the writers have stopped, only the reported keys and those streams are
+ *       copied and compared.
  * </ol>
  *
- * <p>Whatever could break that invariant repeats the second pass: a lost subscription, too many
- * changes, or a command such as FLUSHDB that shows only in the server's statistics. If a server
- * cannot prove that it reports everything, all keys are compared after the stop, up to three times,
- * until the source has been idle throughout. A comparison counts only if {@link
- * dev.flotilla.transfer.live.RedisSource} has no doubt that the source was seen whole and is
- * current.
+ * <p>The second pass is repeated after anything that could break that invariant: a lost
+ * subscription, too many changes, or a command such as FLUSHDB that shows only in the server's
+ * statistics. If a server cannot be shown to report every change, all keys are compared at cutover,
+ * up to three times, until the source has been idle throughout a comparison. A comparison is valid
+ * only if {@link dev.flotilla.transfer.live.RedisSource} finds no sign that the scan was incomplete
+ * or stale.
  *
  * <ul>
  *   <li>A broken connection, or a source that is loading, is retried for five minutes.
- *   <li>With {@code --prefix} or {@code /N}, other keys may be written, search indexes only cause a
- *       warning, and no functions are copied.
- *   <li>A replica must have its master, for whose next message the comparison waits up to a minute.
- *       Keys that a source lacks after a restart stay, even with {@code --prune}.
+ *   <li>With {@code --prefix}, or a database number in the URL, clients may keep writing other
+ *       keys, search indexes only cause a warning, and no functions are copied.
+ *   <li>A source that is a replica must be connected to its master; the comparison waits up to a
+ *       minute for the master's next message. Keys that a source lacks after a restart are kept in
+ *       the target, even with {@code --prune}.
  *   <li>{@link dev.flotilla.transfer.live.FailoverMonitor} follows the master that Sentinels or a
- *       Redis Cluster name. A failover counts as a lost subscription, and a promoted replica as the
- *       same source. Any other change of the server counts as a restart.
- *   <li>Expiry times stay the same if the source is Redis 7.0 or later and both clocks agree.
- *       Otherwise the time to live is copied. The idle times of consumers start anew.
+ *       Redis Cluster report. A failover counts as a lost subscription, and a promoted replica as
+ *       the same source. Any other change of server counts as a restart.
+ *   <li>Absolute expiry times are preserved if the source is Redis 7.0 or later and both clocks
+ *       agree. Otherwise the TTL is copied. The idle times of stream consumers are reset.
  * </ul>
  */
 @NullMarked

@@ -26,11 +26,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the keys and functions of an RDB file. It skips expired keys, and names what cannot be
- * imported.
+ * Reads the keys and functions of an RDB file for an import. Skips expired keys, and reports what
+ * cannot be imported.
  */
 public final class RdbSource implements KeySource {
-  /** No cluster takes larger values. A consumer group may have a third of the heap. */
+  /**
+   * Limits a value to the largest size that any cluster accepts, and a consumer group to a third of
+   * the heap.
+   */
   static final RdbLimits LIMITS =
       new RdbLimits(ValueLimits.MAX_BYTES, Runtime.getRuntime().maxMemory() / 3);
 
@@ -47,7 +50,10 @@ public final class RdbSource implements KeySource {
   private RdbFileReader.@Nullable Key unread;
 
   /**
-   * @param mayBePartial whether the base of an append-only folder is accepted
+   * Creates a source.
+   *
+   * @param mayBePartial whether to accept the base file of a multi-part AOF, which lacks the later
+   *     writes
    */
   public RdbSource(
       InputFile input, boolean mayBePartial, LongSupplier clockMillis, CopyReport report) {

@@ -17,8 +17,9 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 
 /**
- * Writes the keys of Redis's databases as an RDB file. The format counts a collection's elements
- * first, so each is read to its end before it is written, a large one into a temporary file.
+ * Exports the keys of the Redis databases as an RDB file. The format stores a collection's length
+ * before its elements, so each collection is buffered before it is written, in a temporary file if
+ * it is large.
  */
 public final class RdbTarget implements KeyTarget {
   private static final int MAX_NAMED_OTHERS = 1_000;

@@ -1,5 +1,6 @@
 /**
- * Redis's snapshot files as a source and a target. {@code dev.flotilla.redis.rdb} has the format.
+ * Import and export of RDB files, Redis's snapshot format. The format itself is implemented in
+ * {@code dev.flotilla.redis.rdb}.
  */
 @NullMarked
 package dev.flotilla.transfer.rdb;

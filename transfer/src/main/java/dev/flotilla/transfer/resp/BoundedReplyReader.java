@@ -11,7 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Parses RESP2 replies. Whatever a server holds, the replies of one pipeline take bounded memory.
+ * Parses RESP2 replies within a fixed memory budget per pipeline, regardless of how much data the
+ * server sends.
  */
 final class BoundedReplyReader {
   static final Reply NO_ROOM = Reply.error("ERR the reply is too large");
@@ -30,7 +31,10 @@ final class BoundedReplyReader {
   private long room;
 
   /**
-   * @param maxStringBytes a longer string is cut after one more byte, so it is still too long
+   * Creates a reader.
+   *
+   * @param maxStringBytes the length limit. A longer string is truncated to one byte over the
+   *     limit, so that callers can detect it
    */
   BoundedReplyReader(InputStream in, int maxStringBytes) {
     this.in = in;
@@ -41,7 +45,10 @@ final class BoundedReplyReader {
     room = PIPELINE_BYTES;
   }
 
-  /** Skips a reply for which no room is left, and returns {@link #NO_ROOM} in its place. */
+  /**
+   * Returns the next reply. A reply that exceeds the remaining budget is skipped, and replaced by
+   * {@link #NO_ROOM}.
+   */
   Reply next() throws IOException {
     long before = room;
     Reply reply = read(0);

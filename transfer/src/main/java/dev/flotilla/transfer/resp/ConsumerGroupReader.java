@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Reads the consumer groups of one stream, each followed by its consumers and pending entries. */
+/**
+ * Reads the consumer groups of one Redis stream, each followed by its consumers and pending
+ * entries.
+ */
 final class ConsumerGroupReader {
   private static final int PAGE = 1_000;
 
@@ -24,7 +27,9 @@ final class ConsumerGroupReader {
   private final Consumer<Reply> refusals;
 
   /**
-   * @param clockMillis turns idle times into delivery times
+   * Creates a reader.
+   *
+   * @param clockMillis the clock used to convert idle times to delivery times
    */
   ConsumerGroupReader(
       RedisLink link, ByteString key, LongSupplier clockMillis, Consumer<Reply> refusals) {
@@ -38,7 +43,7 @@ final class ConsumerGroupReader {
     for (Reply described : list("XINFO", "GROUPS", key)) {
       Map<String, Reply> fields = RedisReplies.fields(described);
       ByteString group = bytes(fields.getOrDefault("name", Reply.NULL));
-      // Redis 8.8 caps the counter at the entries added, so a higher one could not be copied.
+      // Redis 8.8 caps entries-read at entries-added, so a higher value could not be copied.
       long read =
           fields.get("entries-read") instanceof Reply.Int count
               ? Math.min(count.value(), entriesAdded)
@@ -60,7 +65,8 @@ final class ConsumerGroupReader {
   private void readConsumers(ByteString group, Consumer<Element> elements) {
     for (Reply consumer : list("XINFO", "CONSUMERS", key, group)) {
       ByteString name = bytes(RedisReplies.fields(consumer).getOrDefault("name", Reply.NULL));
-      // Entries that XNACK has returned have no consumer. In a copy, one without a name owns them.
+      // Entries released by XNACK have no consumer. In a migrated stream a consumer with an empty
+      // name owns them, and is skipped here.
       if (!name.isEmpty()) {
         elements.accept(new Element.Consumer(group, name, clockMillis.getAsLong(), -1));
       }
@@ -76,7 +82,8 @@ final class ConsumerGroupReader {
         id = RedisReplies.streamId(item(entry, 0));
         ByteString owner =
             item(entry, 1) instanceof Reply.Bulk name ? name.value() : ByteString.EMPTY;
-        long idle = integer(item(entry, 2)); // negative after XNACK: anybody may claim it at once
+        // The idle time is negative after XNACK, so that the entry can be claimed immediately.
+        long idle = integer(item(entry, 2));
         elements.accept(
             new Element.Pending(
                 group, id, owner, idle < 0 ? 0 : now - idle, integer(item(entry, 3))));

@@ -11,22 +11,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the copy of a large collection up to date by writing only the elements that differ.
- * Notifications name keys and not elements, so both sides are still read, except for the old
- * entries of a stream that has only grown or been trimmed.
+ * Updates the target's copy of a large Redis collection by writing only the elements that differ
+ * from the source. Keyspace notifications identify keys but not elements, so both sides are still
+ * read in full, except for the old entries of a stream that has only grown or been trimmed.
  */
 public final class DeltaSync {
-  /** What the copy is like afterwards. */
+  /** The state of the copy after the sync. */
   public enum Result {
     WAS_EQUAL,
     UPDATED,
-    /** The source has probably changed while it was read. */
+    /** The copy still differs, probably because the source changed while it was read. */
     DIFFERS,
-    /** The key must be copied whole. */
+    /** A delta could not be applied, so the whole key must be copied. */
     FAILED
   }
 
-  /** Two sets of this many hashes take a quarter of the heap. */
+  /**
+   * The size limit of a collection, at which two sets of element hashes take a quarter of the heap.
+   */
   static final int MAX_ELEMENTS = (int) Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 64);
 
   private static final long MAX_SURPLUS_BYTES = 16 << 20;
@@ -41,7 +43,10 @@ public final class DeltaSync {
   private final List<Element> surplus = new ArrayList<>();
   private long surplusBytes;
 
-  /** XCLAIM cannot make an entry pending that the copy no longer has. */
+  /**
+   * Whether a pending entry has already been trimmed from the copy, in which case XCLAIM cannot
+   * make it pending.
+   */
   private boolean needsTrimmedEntry;
 
   private @Nullable String start = ElementPage.START;
@@ -55,12 +60,15 @@ public final class DeltaSync {
   }
 
   /**
-   * @param keepsOldEntries whether a stream's entries are known to be unchanged but for trimming
+   * Syncs one key.
+   *
+   * @param keepsOldEntries whether a stream's existing entries are known to be unchanged, apart
+   *     from trimming
    */
   public static Result run(
       RespKey original, boolean keepsOldEntries, RedisLink target, RespWriter writer) {
     KeyType type = original.type();
-    // The elements of a list have no names by which they could be matched.
+    // List elements have no identity by which they could be matched.
     return type == null || type == KeyType.STRING || type == KeyType.LIST
         ? Result.FAILED
         : new DeltaSync(original, type, target, writer)
@@ -137,8 +145,9 @@ public final class DeltaSync {
     if (surplusBytes > MAX_SURPLUS_BYTES || copy.type() != type) {
       return Result.FAILED;
     }
-    // XDEL raises the highest deleted id, which XSETID cannot reset. An entry above the
-    // source's highest was trimmed during the read, and goes with that change.
+    // XDEL raises the highest deleted id, which XSETID cannot reset. A surplus entry above the
+    // source's highest deleted id was trimmed during the read, and is removed when that trim is
+    // replicated.
     TreeStream.Id maxDeleted = original.stream().header().maxDeletedId();
     boolean leavesEntries =
         original.stream().header().entriesAdded() >= 0

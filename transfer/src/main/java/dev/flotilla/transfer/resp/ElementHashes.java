@@ -10,7 +10,8 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.Arrays;
 
 /**
- * A set of 64-bit hashes of elements, in eight bytes each. All are added before any is looked up.
+ * A compact set of 64-bit hashes of a Redis collection's elements, stored as a sorted array. All
+ * hashes must be added, and the set sealed, before any lookup.
  */
 final class ElementHashes {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
@@ -27,7 +28,10 @@ final class ElementHashes {
     this.maxSize = maxSize;
   }
 
-  /** Hashes what an equal copy has too, which leaves out the times of consumer groups. */
+  /**
+   * Hashes the properties of an element that a copy preserves, which excludes the timestamps in
+   * consumer groups.
+   */
   static long hash(KeyType type, Element element, long position) {
     HashStream64 hash = HASHER.hashStream().putLong(position);
     switch (element) {
@@ -35,7 +39,7 @@ final class ElementHashes {
           put(hash, type == KeyType.STRING ? withoutCachedCount(value) : value);
       case Element.Field(ByteString name, ByteString value, long expiresAtMillis) ->
           put(hash.putLong(expiresAtMillis), name, value);
-      // Some encodings of Redis store -0 as 0.
+      // Adding 0.0 normalizes -0, which some Redis encodings store as 0.
       case Element.Scored(ByteString member, double score) ->
           put(hash.putDouble(score + 0.0), member);
       case Element.Entry entry -> {
@@ -55,7 +59,7 @@ final class ElementHashes {
     return hash.getAsLong();
   }
 
-  /** PFCOUNT caches its result within the string, without a notification. */
+  /** Removes a HyperLogLog's cached cardinality, which PFCOUNT updates without a notification. */
   private static ByteString withoutCachedCount(ByteString string) {
     return string.size() > CACHE_END && string.byteAt(0) == 'H' && string.startsWith(HYPERLOGLOG)
         ? string.substring(0, CACHE_START).concat(string.substring(CACHE_END))
@@ -83,7 +87,7 @@ final class ElementHashes {
     hashes[size++] = hash;
   }
 
-  /** Sorts the hashes and drops repeated ones. Returns false if some found no room. */
+  /** Sorts the hashes and removes duplicates. Returns false if the set has overflowed. */
   boolean seal() {
     Arrays.sort(hashes, 0, size);
     int distinct = 0;
@@ -96,13 +100,13 @@ final class ElementHashes {
     return !hasOverflowed;
   }
 
-  /** Returns a negative number if the hash is absent. */
+  /** Returns the index of a hash, or a negative number if it is absent. */
   int indexOf(long hash) {
     return Arrays.binarySearch(hashes, 0, size, hash);
   }
 
   /**
-   * Returns the hashes in the order of their addition, unless they are sealed; none after an
+   * Returns the hashes, in insertion order unless the set is sealed, or an empty array after an
    * overflow.
    */
   long[] toArray() {

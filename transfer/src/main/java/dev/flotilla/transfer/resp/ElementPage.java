@@ -17,15 +17,18 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The elements that one command has read from a key.
+ * One page of a Redis key's elements, as read by a single command.
  *
- * @param next the cursor, index or stream id of the next page; null after the last
+ * @param next the cursor, index or stream id of the next page, or null if this page is the last
  */
 record ElementPage(List<Element> elements, @Nullable String next) {
   /** The first position in a key of any type. */
   static final String START = "0";
 
-  /** A stream is read up to {@code lastId}, so that its entries fit its counters while it grows. */
+  /**
+   * Returns the command that reads a page. A stream is read only up to {@code lastId}, so that its
+   * entries match the counters read earlier even if it grows.
+   */
   static List<ByteString> request(
       KeyType type, ByteString key, String from, int count, TreeStream.Id lastId) {
     return switch (type) {
@@ -94,7 +97,8 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   }
 
   /**
-   * Returns the next id, because Redis before 6.2 has no exclusive ranges; null after the highest.
+   * Returns the id that follows {@code id}, or null if there is none. Needed because Redis before
+   * 6.2 has no exclusive ranges.
    */
   static @Nullable String after(TreeStream.Id id) {
     return id.equals(TreeStream.Id.MAX) ? null : id.next().toString();

@@ -8,29 +8,35 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Adds the deadlines of a hash's fields to the pages of HSCAN, which does not tell them.
+ * Reads the expiry times of hash fields, which HSCAN does not return, and converts them to the
+ * clock of a migration's target.
  *
- * @param areCopied false unless both servers of a copy support them
- * @param offsetMillis how far the target's clock is ahead of the server that is read. It is the
- *     same for a whole copy, so that deadlines can be compared exactly
+ * @param areCopied whether both servers support field expiry
+ * @param offsetMillis how far the target's clock is ahead of the server being read. The offset is
+ *     fixed for a whole migration, so that expiry times can be compared exactly
  * @param targetMillis the target's clock
  */
 public record FieldDeadlines(boolean areCopied, long offsetMillis, LongSupplier targetMillis) {
   public static final FieldDeadlines IGNORED = new FieldDeadlines(false, 0, () -> 0);
 
-  /** Copies the same instants if both clocks agree, and otherwise the same times to live. */
+  /**
+   * Returns an instance that preserves absolute expiry times if both clocks agree, and otherwise
+   * the remaining TTLs.
+   */
   public static FieldDeadlines between(LongSupplier sourceMillis, LongSupplier targetMillis) {
     long offset = targetMillis.getAsLong() - sourceMillis.getAsLong();
     return new FieldDeadlines(
         true, Math.abs(offset) < RespKey.EXPIRY_TOLERANCE_MILLIS / 2 ? 0 : offset, targetMillis);
   }
 
-  /** Returns the reader for the target's own hashes. */
+  /** Returns an instance for reading hashes from the target, which needs no offset. */
   public FieldDeadlines ofTarget() {
     return new FieldDeadlines(areCopied, 0, targetMillis);
   }
 
-  /** A field with a deadline up to this time may rightly be missing at either server. */
+  /**
+   * Returns the time up to which an expiring field may legitimately be missing on either server.
+   */
   long horizonMillis() {
     return targetMillis.getAsLong() + RespKey.EXPIRY_TOLERANCE_MILLIS;
   }
@@ -42,7 +48,10 @@ public record FieldDeadlines(boolean areCopied, long offsetMillis, LongSupplier 
     return command;
   }
 
-  /** Leaves out the fields that have gone since the page was read. */
+  /**
+   * Adds the expiry times in an HPEXPIRETIME reply to a page, dropping the fields that no longer
+   * exist.
+   */
   ElementPage addTo(ElementPage page, Reply reply) {
     List<Element> fields = new ArrayList<>(page.elements().size());
     for (int i = 0; i < page.elements().size(); i++) {

@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pages through a list whose indexes shift, because clients push and pop at its head. Pages
- * overlap, and each continues after the last element of the one before. A list that does not change
- * is read exactly; one that does is usually read without a gap, so that {@link ListSync} can keep
- * its middle.
+ * Pages through a Redis list whose indexes shift as clients push and pop at its head. Pages
+ * overlap, and each resumes after the previous page's last element; a page that lacks this element
+ * is a miss. An unchanged list is read exactly. A changing list is usually read without a gap, so
+ * that {@link ListSync} need not rewrite its middle.
  */
 final class ListCursor {
   private static final int OVERLAP_DIVISOR = 16;
@@ -24,7 +24,8 @@ final class ListCursor {
   }
 
   /**
-   * Returns the index of the next page. After a miss, the pages on both sides are tried in turn.
+   * Returns the start index of the next page. After a miss, earlier and later pages are tried
+   * alternately.
    */
   long start(int count) {
     long pages = misses % 2 == 0 ? misses / 2 : -(misses + 1) / 2;
@@ -35,7 +36,7 @@ final class ListCursor {
     return last != null && count >= OVERLAP_DIVISOR && misses < MAX_MISSES;
   }
 
-  /** Takes the page that was read from {@link #start}, and returns its new elements. */
+  /** Consumes the page that was read from {@link #start}, and returns its new elements. */
   List<Element> advance(List<Element> page, int count) {
     long start = start(count);
     int known = overlaps(count) ? indexOfLast(page, next - 1 - start) + 1 : 0;

@@ -9,15 +9,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Brings the copy of a long list up to date by keeping one run of elements that both sides share,
- * and replacing what lies before and after it. So a queue costs writes only for its pushes and
- * pops.
+ * Updates the target's copy of a long Redis list by keeping one run of elements that both sides
+ * share, and replacing everything before and after it. A list used as a queue thus costs writes
+ * only for its pushes and pops.
  *
- * <p>The source is still read whole. A notification does not tell how many elements were pushed or
- * popped, and values may repeat, so equal ends would not prove that the middle is equal.
+ * <p>The source is still read in full. A keyspace notification does not say how many elements were
+ * pushed or popped, and values may repeat, so equal ends would not prove that the middle is equal.
  */
 public final class ListSync {
-  /** This many equal elements in a row are taken for the start of the shared run. */
+  /** The number of consecutive equal elements that identifies the shared run. */
   private static final int MATCH_ELEMENTS = 32;
 
   private static final long MAX_HEAD_BYTES = 32 << 20;
@@ -47,6 +47,8 @@ public final class ListSync {
   private int sharedTo;
 
   /**
+   * Creates a sync for one list.
+   *
    * @param known the {@link #hashes} of the target's current elements, or empty if they are unknown
    */
   public ListSync(RespKey original, long[] known, RedisLink target, RespWriter writer) {
@@ -74,7 +76,7 @@ public final class ListSync {
     }
     writer.copyExpiry(original, copy);
     writer.flush();
-    // A busy queue has left its first page far behind while the copy was read.
+    // The prefetched first page of a busy queue has become stale while the copy was read.
     original.discardFirstPage();
     original.read(this::accept);
     if (stage == Stage.HEAD) {
@@ -125,7 +127,10 @@ public final class ListSync {
     }
   }
 
-  /** Looks for the latest elements in the copy, and extends a match towards the head. */
+  /**
+   * Searches the copy for the most recently read source elements, and extends a match towards the
+   * head.
+   */
   private void findSharedRun() {
     long[] read = wanted.toArray();
     int count = Math.min(MATCH_ELEMENTS, read.length);

@@ -2,14 +2,19 @@ package dev.flotilla.transfer.resp;
 
 import java.time.Duration;
 
-/** Finds the current master of a replicated Redis. */
+/**
+ * Finds the current master of a replicated Redis deployment, by querying its Sentinels or cluster
+ * nodes.
+ */
 public interface MasterLocator {
-  /** A server that is silent for this long is skipped, because others can answer in its place. */
+  /** The time after which an unresponsive server is skipped in favor of the others. */
   Duration TIMEOUT = Duration.ofSeconds(3);
 
   /**
-   * @throws OutageException if no master can be confirmed now
-   * @throws RefusalException if the servers refuse to name their master
+   * Returns the current master's address.
+   *
+   * @throws OutageException if no master can currently be confirmed
+   * @throws RefusalException if the servers reject the query
    */
   RedisAddress locate();
 }

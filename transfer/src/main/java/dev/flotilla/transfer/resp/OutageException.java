@@ -2,7 +2,9 @@ package dev.flotilla.transfer.resp;
 
 import org.jspecify.annotations.Nullable;
 
-/** A server cannot be reached, or is not ready. A retry may succeed. */
+/**
+ * Thrown when a server in a live Redis migration is unreachable or not ready. A retry may succeed.
+ */
 public final class OutageException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A URL as Redis's clients take it. Neither its text nor an error shows the password.
+ * A parsed Redis URL. Neither {@link #toString} nor any error message reveals the password.
  *
- * @param user empty = the default user
- * @param database null = the URL names none
+ * @param user the user name, or empty for the default user
+ * @param database the database number, or null if the URL has none
  */
 public record RedisAddress(
     boolean tls,
@@ -29,7 +29,10 @@ public record RedisAddress(
               + "(?:(?:/|/?\\?db=)(\\d{1,5})|/)?");
 
   /**
-   * @throws TransferException when it is no such URL
+   * Parses a URL.
+   *
+   * @param option the command-line option to name in an error message
+   * @throws TransferException if the URL is malformed
    */
   public static RedisAddress parse(String option, String url) {
     Matcher parts = URL.matcher(url);
@@ -64,7 +67,7 @@ public record RedisAddress(
         "In a password, write % as %25. Leave out a library's options after the ?.");
   }
 
-  /** Returns another server's address, with the same login and database. */
+  /** Returns another server's address, with the same credentials and database. */
   public RedisAddress at(String otherHost, int otherPort) {
     return new RedisAddress(tls, otherHost, otherPort, user, password, database);
   }

@@ -7,11 +7,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server with Redis's protocol. After a broken connection or {@link #close}, the next call
- * connects again.
+ * A client for one Redis-compatible server, with a main connection that is opened on demand. After
+ * a broken connection or {@link #close}, the next call reconnects.
  */
 public final class RedisEndpoint implements AutoCloseable {
-  /** Enough for INFO and for any key that fits the target. */
+  /**
+   * The initial limit on strings in replies, which is enough for INFO and for any key name that can
+   * be migrated.
+   */
   private static final int MIN_STRING_BYTES = 1 << 20;
 
   private final RedisTls tls;
@@ -32,18 +35,18 @@ public final class RedisEndpoint implements AutoCloseable {
     return address;
   }
 
-  /** Another server, with the same login. */
+  /** Returns an endpoint for another server, with the same credentials. */
   public RedisEndpoint at(String host, int port) {
     return new RedisEndpoint(address.at(host, port), tls);
   }
 
-  /** Makes this endpoint stand for whichever server the locator names. */
+  /** Makes {@link #relocate} follow the master that the locator reports. */
   public RedisEndpoint following(MasterLocator masters) {
     locator = masters;
     return this;
   }
 
-  /** Moves to the current master. Fails as {@link MasterLocator#locate} does. */
+  /** Switches to the current master. Throws the same exceptions as {@link MasterLocator#locate}. */
   public void relocate() {
     RedisAddress master = locator == null ? address : locator.locate();
     if (!master.equals(address)) {
@@ -53,7 +56,7 @@ public final class RedisEndpoint implements AutoCloseable {
     }
   }
 
-  /** Counts the moves to another master. */
+  /** Returns the number of switches to another master. */
   public long failovers() {
     return failovers;
   }
@@ -65,7 +68,7 @@ public final class RedisEndpoint implements AutoCloseable {
     }
   }
 
-  /** A further connection, which the caller closes. */
+  /** Opens an additional connection, which the caller must close. */
   public RedisLink connect() {
     return connect(RedisLink.CALL_TIMEOUT);
   }
@@ -81,7 +84,7 @@ public final class RedisEndpoint implements AutoCloseable {
     }
   }
 
-  /** The usual connection, with this database selected. */
+  /** Returns the main connection, with the given database selected. */
   public RedisLink in(int database) {
     Optional<String> refusal = select(database);
     if (refusal.isPresent()) {
@@ -90,7 +93,7 @@ public final class RedisEndpoint implements AutoCloseable {
     return link();
   }
 
-  /** Returns the server's error, if it refuses. */
+  /** Selects a database, and returns the server's error if that fails. */
   public Optional<String> select(int database) {
     RedisLink open = link();
     if (selected != database && open.ask("SELECT", database) instanceof Reply.Failure refusal) {
@@ -114,7 +117,7 @@ public final class RedisEndpoint implements AutoCloseable {
     return open;
   }
 
-  /** How often the usual connection was opened. */
+  /** Returns how many times the main connection has been opened. */
   public long connections() {
     return connections;
   }
@@ -131,12 +134,12 @@ public final class RedisEndpoint implements AutoCloseable {
     return info;
   }
 
-  /** Sends a command that concerns no database, and that the server may refuse. */
+  /** Sends a database-independent command, and returns its reply, which may be an error. */
   public Reply ask(Object... words) {
     return link().ask(words);
   }
 
-  /** Null if the server does not tell, as many hosted ones do not. */
+  /** Returns a configuration value, or null if the server hides it, as many hosted services do. */
   public @Nullable String setting(String name) {
     return link().ask("CONFIG", "GET", name) instanceof Reply.Array pair && pair.items().size() == 2
         ? RedisReplies.text(pair.items().getLast())

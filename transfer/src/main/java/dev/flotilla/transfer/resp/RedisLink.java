@@ -16,11 +16,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** One connection that speaks RESP2. Whatever the server holds, its replies take bounded memory. */
+/**
+ * A blocking RESP2 connection for live migrations. Replies use bounded memory, regardless of how
+ * much data the server sends.
+ */
 public final class RedisLink implements AutoCloseable {
   public static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Stands for a reply that found no room. A smaller page may fit. */
+  /**
+   * The placeholder for a reply that exceeded the memory limit. A request for fewer elements may
+   * succeed.
+   */
   public static final Reply NO_ROOM = BoundedReplyReader.NO_ROOM;
 
   private static final int BUFFER_BYTES = 64 << 10;
@@ -37,7 +43,10 @@ public final class RedisLink implements AutoCloseable {
   private volatile boolean isBroken;
 
   /**
-   * @param maxStringBytes a longer string is cut after one more byte, so it is still too long
+   * Opens a connection.
+   *
+   * @param maxStringBytes the length limit. A longer string is truncated to one byte over the
+   *     limit, so that callers can detect it
    */
   public RedisLink(RedisAddress address, RedisTls tls, int maxStringBytes) {
     this(address, tls, maxStringBytes, CALL_TIMEOUT);
@@ -61,7 +70,7 @@ public final class RedisLink implements AutoCloseable {
     }
   }
 
-  /** A command of byte strings, and of anything else as its text. */
+  /** Builds a command. Arguments other than byte strings are converted with {@code toString}. */
   public static List<ByteString> command(Object... words) {
     List<ByteString> command = new ArrayList<>(words.length);
     for (Object word : words) {
@@ -80,7 +89,8 @@ public final class RedisLink implements AutoCloseable {
             address.user().isEmpty()
                 ? command("AUTH", password)
                 : command("AUTH", address.user(), password)));
-    // Only the code is shown, because a server that lacks AUTH quotes its arguments.
+    // Show only the error code, because a server without AUTH echoes the arguments, including the
+    // password.
     if (receive() instanceof Reply.Failure failure) {
       String refusal = "%s refused the login (%s)".formatted(address, code(failure));
       if (TEMPORARY.contains(code(failure))) {
@@ -90,7 +100,10 @@ public final class RedisLink implements AutoCloseable {
     }
   }
 
-  /** The replies. An error among them concerns only its command. */
+  /**
+   * Sends the commands as a pipeline, and returns their replies. Errors that affect the whole
+   * server are thrown, so a returned error concerns only its command.
+   */
   public List<Reply> pipeline(List<List<ByteString>> commands) {
     send(commands);
     in.resetRoom();
@@ -109,17 +122,17 @@ public final class RedisLink implements AutoCloseable {
     return replies;
   }
 
-  /** The replies to one command for each key. */
+  /** Sends the named command once per key, in one pipeline, and returns the replies. */
   public List<Reply> each(String name, List<ByteString> keys) {
     return pipeline(keys.stream().map(key -> command(name, key)).toList());
   }
 
-  /** The reply to a command that the server may refuse. */
+  /** Sends a command and returns its reply, which may be an error. */
   public Reply ask(Object... words) {
     return pipeline(List.of(command(words))).getFirst();
   }
 
-  /** The reply to a command without which the copy cannot go on. */
+  /** Sends a command and returns its reply, or throws if the reply is an error. */
   public Reply call(Object... words) {
     Reply reply = ask(words);
     if (reply instanceof Reply.Failure) {
@@ -175,7 +188,7 @@ public final class RedisLink implements AutoCloseable {
     return address.toString();
   }
 
-  /** A subscriber may hear nothing for any time. */
+  /** Disables the read timeout, because a subscriber may receive nothing for arbitrarily long. */
   public void waitWithoutTimeout() {
     try {
       socket.setSoTimeout(0);
@@ -216,7 +229,7 @@ public final class RedisLink implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      // Every write that counts has been answered.
+      // Safe to ignore, because every write that matters has been acknowledged.
     }
   }
 }

@@ -9,7 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Takes replies apart. A reply of another shape than its command's ends the copy. */
+/**
+ * Extracts typed values from Redis replies. A reply of an unexpected type causes a {@link
+ * RefusalException}, which aborts the migration.
+ */
 public final class RedisReplies {
   private RedisReplies() {}
 
@@ -50,7 +53,10 @@ public final class RedisReplies {
     throw unexpected(reply);
   }
 
-  /** A single value as one line that is safe to print; empty for anything else. */
+  /**
+   * Returns a scalar reply as one line that is safe to print, or an empty string for any other
+   * reply.
+   */
   public static String text(Reply reply) {
     return OneLine.printable(
         switch (reply) {
@@ -69,7 +75,7 @@ public final class RedisReplies {
             : "a server's reply has another form than Redis's");
   }
 
-  /** Returns the values of an array of alternating names and values. */
+  /** Converts an array of alternating names and values to a map. */
   public static Map<String, Reply> fields(Reply pairs) {
     List<? extends Reply> items = items(pairs);
     Map<String, Reply> fields = new HashMap<>();
@@ -79,7 +85,7 @@ public final class RedisReplies {
     return fields;
   }
 
-  /** Returns the fields of an answer to INFO; none for a refusal. */
+  /** Returns the fields of an INFO reply, or an empty map for an error. */
   public static Map<String, String> infoFields(Reply info) {
     Map<String, String> fields = new HashMap<>();
     if (info instanceof Reply.Bulk text) {

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The TLS settings for a {@code rediss} URL.
  *
- * @param context null to trust the system's authorities
- * @param serverName is sent with SNI and expected in the certificate; null for the URL's host
- * @param checksName false to accept a certificate for any name
+ * @param context the TLS context, or null to trust the system's certificate authorities
+ * @param serverName the name sent with SNI and expected in the certificate, or null for the URL's
+ *     host
+ * @param checksName whether to verify the host name in the certificate
  */
 public record RedisTls(
     @Nullable SSLContext context, @Nullable String serverName, boolean checksName) {

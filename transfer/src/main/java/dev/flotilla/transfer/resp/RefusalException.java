@@ -1,6 +1,9 @@
 package dev.flotilla.transfer.resp;
 
-/** A server's answer ends the copy. The message is a sentence without its full stop. */
+/**
+ * Thrown when a server's reply is a non-retryable error, which aborts a live Redis migration. The
+ * message is a sentence without a final period.
+ */
 public final class RefusalException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -21,15 +21,25 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One key of a server. Its type, expiry and first page are read together with those of others. */
+/**
+ * Reads one key from a Redis-compatible server during a live migration, and compares it with its
+ * copy. Keys are opened in batches, which pipeline the reads of their types, expiry times and first
+ * pages of elements.
+ */
 public final class RespKey {
-  /** Where times to live are copied, not instants, they differ by the time that a write takes. */
+  /**
+   * The tolerance for comparing expiry times. If a TTL is copied instead of an absolute time, the
+   * two differ by the latency of the write.
+   */
   static final long EXPIRY_TOLERANCE_MILLIS = 5_000;
 
   private static final int FIRST_PAGE = 100;
   private static final int MAX_PAGE = 1_000;
 
-  /** A pipeline is sent before its replies are read, and deadlines are asked for field by field. */
+  /**
+   * The limit on the arguments in a pipeline, which is sent in full before its replies are read.
+   * Querying field expiry takes one argument per hash field.
+   */
   private static final int MAX_PIPELINE_WORDS = 16_000;
 
   private static final Map<ByteString, KeyType> TYPES =
@@ -48,10 +58,16 @@ public final class RespKey {
   private StreamSummary stream = StreamSummary.NONE;
   private @Nullable ElementPage firstPage;
 
-  /** The time to live added to {@link #clockMillis}; 0 if the key does not expire. */
+  /**
+   * The expiry time computed by adding the TTL to {@link #clockMillis}, or 0 if the key does not
+   * expire.
+   */
   private long deadlineMillis;
 
-  /** The expiry on the server's own clock, which Redis tells from 7.0 on; otherwise 0. */
+  /**
+   * The absolute expiry time on the server's clock, which Redis reports from 7.0 on, or 0 if it is
+   * unavailable.
+   */
   private long instantMillis;
 
   private RespKey(
@@ -62,7 +78,7 @@ public final class RespKey {
     this.deadlines = deadlines;
   }
 
-  /** Opens keys in two round trips, and one more each if there are streams or hashes. */
+  /** Opens keys in two round trips, plus one if there are streams and one if there are hashes. */
   public static List<RespKey> open(
       RedisLink link, List<ByteString> names, LongSupplier clockMillis, FieldDeadlines deadlines) {
     List<RespKey> keys =
@@ -86,8 +102,8 @@ public final class RespKey {
   }
 
   /**
-   * Opens the copies of keys for {@link #matches}, which saves a round: a copy is read as the type
-   * of its original, and cannot be read if it has another.
+   * Opens the target's copies of keys for {@link #matches}. To save a round trip, each copy is
+   * assumed to have its original's type, and is unreadable if it does not.
    */
   public static List<RespKey> openCopies(RedisLink link, List<RespKey> originals) {
     List<RespKey> copies = new ArrayList<>();
@@ -119,9 +135,11 @@ public final class RespKey {
   }
 
   /**
-   * Gives an absent key a value that was read whole in another way. Streams are not supported.
+   * Fills an absent key with a complete value that was read by other means. Streams are not
+   * supported.
    *
-   * @param expiresAtMillis on the server's clock, which shows {@code serverMillis} now; 0 for never
+   * @param expiresAtMillis the expiry time on the server's clock, or 0 if the key does not expire
+   * @param serverMillis the server's current time
    */
   public void preload(
       KeyType kind, List<Element> elements, long expiresAtMillis, long serverMillis) {
@@ -141,7 +159,7 @@ public final class RespKey {
     }
   }
 
-  /** Opens the key of this name at another server. */
+  /** Opens the key with the same name on the target server. */
   RespKey reopenAt(RedisLink other) {
     return open(other, List.of(name), clockMillis, deadlines.ofTarget()).getFirst();
   }
@@ -236,7 +254,7 @@ public final class RespKey {
     type = null;
   }
 
-  /** Returns whether a reply was too large for this program, or for a port of Flotilla. */
+  /** Returns whether a reply exceeded the size limit of this client or of a Flotilla server. */
   private static boolean isTooLarge(Reply page) {
     return page instanceof Reply.Failure
         && (page.equals(RedisLink.NO_ROOM)
@@ -247,12 +265,15 @@ public final class RespKey {
     return name;
   }
 
-  /** Returns null if the key is absent or has a {@link #problem}. Reading may change that. */
+  /**
+   * Returns the key's type, or null if the key is absent or has a {@link #problem}. The type may
+   * become null while the key is read.
+   */
   public @Nullable KeyType type() {
     return type;
   }
 
-  /** Returns why the key cannot be read. */
+  /** Returns why the key cannot be read, or null if it can. */
   public @Nullable String problem() {
     return problem;
   }
@@ -273,12 +294,14 @@ public final class RespKey {
     return stream;
   }
 
-  /** Returns whether the first page did not fit beside those of the other keys. */
+  /**
+   * Returns whether the first page was dropped because the batch's replies exceeded the size limit.
+   */
   public boolean lackedRoom() {
     return type != null && firstPage == null;
   }
 
-  /** Returns the number of elements, which costs a round trip unless the first page has all. */
+  /** Returns the number of elements, which costs a round trip unless all are in the first page. */
   public long size() {
     if (firstPage != null && firstPage.next() == null) {
       return firstPage.elements().size();
@@ -296,7 +319,10 @@ public final class RespKey {
     return size instanceof Reply.Int count ? count.value() : 0;
   }
 
-  /** Returns a copy's expiry: the same instant if both clocks agree, or the same time to live. */
+  /**
+   * Returns the expiry time for a copy, which preserves the absolute time if both clocks agree, and
+   * otherwise the TTL.
+   */
   long expiresAtMillis() {
     return instantMillis > 0
             && Math.abs(instantMillis - deadlineMillis) < EXPIRY_TOLERANCE_MILLIS / 2
@@ -304,7 +330,10 @@ public final class RespKey {
         : deadlineMillis;
   }
 
-  /** Returns whether it is right for the other server not to have this key. */
+  /**
+   * Returns whether the key is absent or about to expire, so that the other server may legitimately
+   * lack it.
+   */
   public boolean isGoneOrAboutTo() {
     return type == null
         || (deadlineMillis != 0
@@ -320,7 +349,7 @@ public final class RespKey {
             .allMatch(field -> ((Element.Field) field).hasExpired(deadlines.horizonMillis()));
   }
 
-  /** Reads all elements. A stream's groups come first, as {@link RespTarget} needs them. */
+  /** Reads all elements. A stream's consumer groups come first, as {@link RespTarget} requires. */
   public void read(Consumer<Element> elements) {
     readGroups(elements);
     boolean[] isEmpty = {true};
@@ -338,7 +367,9 @@ public final class RespKey {
   }
 
   /**
-   * @param start null to read nothing
+   * Reads the elements page by page.
+   *
+   * @param start the position of the first page, or null to read nothing
    */
   void readPages(@Nullable String start, Consumer<Element> elements) {
     if (type == KeyType.LIST) {
@@ -376,7 +407,7 @@ public final class RespKey {
     }
   }
 
-  /** Reads a list's elements from one index up to another, which is excluded. */
+  /** Reads a list's elements from index {@code from}, inclusive, to {@code to}, exclusive. */
   void readRange(long from, long to, Consumer<Element> elements) {
     long next = from;
     for (int count = FIRST_PAGE; next < to && type != null; ) {
@@ -390,7 +421,7 @@ public final class RespKey {
     }
   }
 
-  /** Returns null if the page is too large, or if the key cannot be read. */
+  /** Reads one page. Returns null if the page is too large, or if the key cannot be read. */
   private @Nullable ElementPage readPage(KeyType kind, String from, int count) {
     Reply reply =
         link.pipeline(
@@ -439,7 +470,7 @@ public final class RespKey {
     return own.after(endMillis) == other.after(endMillis);
   }
 
-  /** Commands with a handler for each reply. */
+  /** A pipeline of commands, with a handler for each reply. */
   private static final class Pipeline {
     private final RedisLink link;
     private final List<List<ByteString>> commands = new ArrayList<>();

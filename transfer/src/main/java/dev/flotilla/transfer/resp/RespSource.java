@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A batch of opened keys of one database, as a source. It skips those that are gone. */
+/**
+ * Adapts a batch of keys opened in one Redis database to a {@link KeySource}, skipping absent and
+ * unreadable keys.
+ */
 public final class RespSource implements KeySource {
   private final int database;
   private final Iterator<RespKey> keys;

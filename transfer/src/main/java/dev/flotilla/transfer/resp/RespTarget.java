@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Replaces keys in one database of a server. Repeating a write is safe, because each key is written
- * from its start.
+ * Replaces keys in one database of a Redis-compatible server. Retrying a write is safe, because
+ * each key is rewritten from scratch.
  *
- * <p>A stream's groups must come before its entries. XCLAIM makes only an entry pending that
- * exists, and the source may have trimmed it, so each gets a placeholder in the empty stream for a
- * moment.
+ * <p>A stream's consumer groups must be supplied before its entries. XCLAIM can make only an
+ * existing entry pending, and the source may have trimmed that entry. So a placeholder for each
+ * pending entry is temporarily added to the empty stream.
  */
 public final class RespTarget implements KeyTarget {
   private static final int MAX_PLACEHOLDERS = 1_000;
@@ -39,7 +39,7 @@ public final class RespTarget implements KeyTarget {
   /**
    * Copies keys, and deletes those that the source lacks.
    *
-   * @return why keys were not copied, or not whole
+   * @return the reason for each key that was not copied completely
    */
   public static Map<ByteString, String> copy(int database, List<RespKey> keys, RespWriter writer)
       throws InterruptedException {
@@ -52,7 +52,8 @@ public final class RespTarget implements KeyTarget {
       if (problem != null) {
         problems.put(key.name(), problem);
       }
-      // Half a collection, or an earlier value, would pass for a copy.
+      // Delete failed keys too, because a partial collection or a stale value could be mistaken for
+      // a valid copy.
       if (key.type() == null || problems.containsKey(key.name())) {
         writer.send(key.name(), "DEL", key.name());
       }

@@ -18,12 +18,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Turns changes of keys into commands, and sends them in pipelines of a bounded size. */
+/**
+ * Translates a live migration's changes to keys into Redis commands, and sends them in pipelines of
+ * bounded size.
+ */
 public final class RespWriter {
   private static final int PIPELINE_BYTES = 1 << 20;
   private static final int PIPELINE_COMMANDS = 1_000;
 
-  /** With one more element of any size, a command stays within the limit on one write. */
+  /**
+   * The size up to which elements are appended to a command. Even with one more element of maximum
+   * size, the command stays within the limit for a single write.
+   */
   private static final int COMMAND_BYTES = 256 << 10;
 
   private static final int COMMAND_WORDS = 1_000;
@@ -39,13 +45,18 @@ public final class RespWriter {
 
   private record Deadline(ByteString key, long atMillis) {}
 
-  /** The fields that get each deadline at the end of the pipeline, so that HSETs stay long. */
+  /**
+   * The hash fields for each key and expiry time. Their HPEXPIREAT commands are sent at the end of
+   * the pipeline, so that each HSET can carry many fields.
+   */
   private final Map<Deadline, List<ByteString>> deadlines = new LinkedHashMap<>();
 
   private int fieldsWithDeadlines;
   private long pipelineBytes;
 
-  /** The name of the last command, if it takes further elements. */
+  /**
+   * The name of the last queued command if more elements can be appended to it, otherwise empty.
+   */
   private String openCommand = "";
 
   private long commandBytes;
@@ -62,14 +73,17 @@ public final class RespWriter {
     return failures;
   }
 
-  /** Returns the streams whose groups need a higher level than the cluster has. */
+  /**
+   * Returns the streams whose consumer groups Flotilla rejected because the cluster's upgrade is
+   * not finalized.
+   */
   Set<ByteString> withoutGroups() {
     return withoutGroups;
   }
 
   void setString(ByteString key, ByteString value, long expiresAtMillis) {
     requireSize(key, value);
-    // One command is one write for Flotilla. Redis before 6.2 lacks PXAT.
+    // SET with PXAT costs Flotilla one write instead of two. Redis before 6.2 lacks PXAT.
     if (expiresAtMillis != 0 && isFlotilla && clock.isKnown()) {
       send(key, "SET", key, value, "PXAT", expiresAtMillis);
     } else {
@@ -78,7 +92,10 @@ public final class RespWriter {
     }
   }
 
-  /** Adds an element, or replaces the one of its name. A pending entry must be in the stream. */
+  /**
+   * Adds an element, or replaces the element with the same name. A pending entry must already exist
+   * in the stream.
+   */
   void add(ByteString key, KeyType type, Element element) {
     switch (element) {
       case Element.Value(ByteString value) ->
@@ -135,7 +152,7 @@ public final class RespWriter {
     expire(copy.name(), original.expiresAtMillis());
   }
 
-  /** Removes an element of any collection but a list. */
+  /** Removes an element from any collection except a list. */
   void remove(ByteString key, Element element) {
     switch (element) {
       case Element.Value value -> append("SREM", key, value.value());
@@ -149,7 +166,10 @@ public final class RespWriter {
     }
   }
 
-  /** Must follow {@link #setHeader}, because Redis 8.8 caps the entries read at those added. */
+  /**
+   * Sets a consumer group's position. Must follow {@link #setHeader}, because Redis 8.8 caps
+   * entries-read at entries-added.
+   */
   void setPosition(ByteString key, Element.Group group) {
     List<ByteString> set = command("XGROUP", "SETID", key, group.group(), group.lastId());
     if (group.entriesRead() >= 0) {
@@ -167,7 +187,7 @@ public final class RespWriter {
     enqueue(key, set);
   }
 
-  /** Does nothing for 0. */
+  /** Sets a key's expiry time, unless {@code atMillis} is 0. */
   void expire(ByteString key, long atMillis) {
     if (atMillis != 0) {
       enqueue(
@@ -241,7 +261,10 @@ public final class RespWriter {
     }
   }
 
-  /** Empty words count too, so that a list of them fills a pipeline. */
+  /**
+   * Returns the size of the arguments plus a fixed overhead for each, so that empty arguments also
+   * count towards the limits.
+   */
   private static long bytesOf(List<ByteString> words) {
     long bytes = 0;
     for (ByteString word : words) {

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Asks all given Sentinels for their master. The highest configuration epoch wins, and a Sentinel
- * without a quorum is ignored, because it may be cut off together with a master that was replaced.
+ * Finds a Redis master by querying all given Sentinels. The highest configuration epoch wins. A
+ * Sentinel without a quorum is ignored, because it may be partitioned together with a master that
+ * was replaced.
  *
- * @param login the master's login and database, at any address
+ * @param login supplies the master's credentials and database; its host and port are ignored
  */
 public record SentinelLocator(
     List<RedisAddress> sentinels, String name, RedisAddress login, RedisTls tls)

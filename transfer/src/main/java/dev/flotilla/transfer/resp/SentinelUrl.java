@@ -7,10 +7,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A URL that names Sentinels and their master, in the form {@code redis+sentinel://a,b/master/0} or
- * in Lettuce's form {@code redis-sentinel://a,b/0#master}.
+ * A URL that names Redis Sentinels and their master, in the form {@code
+ * redis+sentinel://a,b/master/0} or in Lettuce's form {@code redis-sentinel://a,b/0#master}.
  *
- * @param sentinels each has the URL's login and database, which are the master's
+ * @param sentinels the Sentinels' addresses. Each carries the URL's credentials and database, which
+ *     apply to the master
  */
 public record SentinelUrl(List<RedisAddress> sentinels, String master) {
   private static final int DEFAULT_PORT = 26_379;
@@ -28,6 +29,9 @@ public record SentinelUrl(List<RedisAddress> sentinels, String master) {
   }
 
   /**
+   * Parses a URL.
+   *
+   * @param option the command-line option to name in an error message
    * @throws TransferException if the URL is malformed; the message omits the password
    */
   public static SentinelUrl parse(String option, String url) {

@@ -11,10 +11,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to XINFO STREAM.
+ * A parsed XINFO STREAM reply.
  *
- * @param header its {@code entriesAdded} is negative before Redis 7.0, which has no counters
- * @param firstId null if the stream has no entries
+ * @param header the stream's ids and counters. {@code entriesAdded} is negative before Redis 7.0,
+ *     which has no counters
+ * @param firstId the first entry's id, or null if the stream is empty
  */
 record StreamSummary(
     StreamHeader header, long length, TreeStream.@Nullable Id firstId, boolean hasGroups) {

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The time of a copy's target, in which the expiry and delivery times of its keys are expressed. A
- * target that refuses TIME gets times to live instead of instants.
+ * The clock of a live migration's destination server, extrapolated from one TIME reply. Key expiry
+ * times and stream delivery times are expressed on this clock. A server that rejects TIME is sent
+ * TTLs instead of absolute times.
  */
 public final class TargetClock implements LongSupplier {
   private final LongSupplier nanoTime;
@@ -16,8 +17,10 @@ public final class TargetClock implements LongSupplier {
   private final boolean isKnown;
 
   /**
-   * @param time the answer to TIME
-   * @param localMillis stands in if the target does not tell its time
+   * Creates a clock.
+   *
+   * @param time the reply to TIME
+   * @param localMillis the local time, used if the server rejected TIME
    */
   public TargetClock(Reply time, LongSupplier nanoTime, long localMillis) {
 

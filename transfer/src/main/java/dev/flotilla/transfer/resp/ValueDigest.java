@@ -7,8 +7,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * A digest of a value's elements. It is a sum, because two servers scan a set in different orders.
- * Fields expire while a large hash is read, so those of the next hour are summed by the second.
+ * A digest for comparing a Redis value on two servers. The digest is a sum of element hashes,
+ * because the servers scan a set in different orders. Hash fields may expire during the read, so
+ * those that expire within an hour are summed in one-second buckets, which can be excluded
+ * afterwards.
  */
 final class ValueDigest implements Consumer<Element> {
   private static final long NEAR_SECONDS = 3_600;
@@ -19,7 +21,10 @@ final class ValueDigest implements Consumer<Element> {
   private long sum;
   private long index;
 
-  /** Digests can be compared only if they have the same start. */
+  /**
+   * Creates an empty digest. Two digests are comparable only if they have the same {@code
+   * startMillis}.
+   */
   ValueDigest(KeyType type, long startMillis) {
     this.type = type;
     this.firstSecond = startMillis / 1_000;
@@ -37,7 +42,8 @@ final class ValueDigest implements Consumer<Element> {
   }
 
   /**
-   * Returns the digest without the fields that expire up to a time, which is the start or later.
+   * Returns the digest without the fields that expire by {@code millis}, which must not precede the
+   * start time.
    */
   long after(long millis) {
     long total = sum;
