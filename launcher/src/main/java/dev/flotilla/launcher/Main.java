@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 public final class Main {
   private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
-  /** The commands whose output may be their log. */
+  /** The commands that run a server, and may therefore log to standard output. */
   private static final List<String> SERVERS = List.of("up", "node", "balancer");
 
   private Main() {}
@@ -36,9 +36,9 @@ public final class Main {
     if (Boolean.getBoolean("flotilla.lowerCompiler")) {
       CompilerPriority.lower();
     }
-    // Scripts read the output, and some locales have digits of their own.
+    // Scripts parse the output, and some locales format numbers with non-ASCII digits.
     Locale.setDefault(Locale.ROOT);
-    // Netty wants a MAC address for the names of its channels, and warns on a machine without one.
+    // Netty derives its channel ids from a MAC address, and warns on a machine without one.
     System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:00");
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
@@ -47,8 +47,7 @@ public final class Main {
     PrintStream result = System.out;
     Terminal terminal = Terminal.system(System.getenv());
     if (arguments.length == 0 || !SERVERS.contains(arguments[0])) {
-      System.setOut(
-          System.err); // libraries print their warnings there, and must not spoil a result
+      System.setOut(System.err); // Keeps library warnings out of the command's output.
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> reportInterruption(terminal)));
     int code;
@@ -65,7 +64,10 @@ public final class Main {
     System.exit(output.exitCode(code));
   }
 
-  /** Avoids the terminal's lock, which the command may hold while it writes to a full pipe. */
+  /**
+   * Prints the running command's interruption notice, if any. Bypasses the terminal's lock, which
+   * the command may hold while it is blocked on a full pipe.
+   */
   private static void reportInterruption(Terminal terminal) {
     String notice = terminal.interruptNotice();
     if (!notice.isEmpty()) {
@@ -74,10 +76,10 @@ public final class Main {
   }
 
   /**
-   * Decodes the arguments as UTF-8. The JVM decodes them by the locale; without a UTF-8 locale, all
-   * non-ASCII letters become the same character.
+   * Decodes the arguments as UTF-8. The JVM decodes them according to the locale; without a UTF-8
+   * locale, all non-ASCII letters become the same character.
    *
-   * @param commandLine the process's command line, with a zero byte after each word
+   * @param commandLine the process's raw command line, with a zero byte after each argument
    */
   static String[] utf8(String[] arguments, byte[] commandLine) throws CharacterCodingException {
     if (Stream.of(arguments).allMatch(text -> text.chars().allMatch(c -> c < 0x80))) {

@@ -21,7 +21,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code flotilla access}: users and roles. */
+/**
+ * Implements {@code flotilla access}, which manages the users, roles and tokens of role-based
+ * access control.
+ */
 @Command(
     name = "access",
     description = {
@@ -275,7 +278,7 @@ public final class AccessCommand implements Callable<Integer> {
   }
 
   private static JsonNode send(ClientOptions options, Map<String, @Nullable Object> fields) {
-    fields.values().removeIf(Objects::isNull); // options that were not given
+    fields.values().removeIf(Objects::isNull); // Omits the options that were not given.
     HttpApi.Response reply = options.client().post(PATH, fields);
     if (reply.status() != 200) {
       throw new CommandFailure(

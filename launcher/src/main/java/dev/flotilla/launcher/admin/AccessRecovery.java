@@ -12,13 +12,17 @@ import java.security.SecureRandom;
 import java.util.concurrent.CompletionException;
 
 /**
- * Gives the user {@code root} a token without having one. It writes to {@code meta} through the
- * nodes, which check certificates but no tokens, so it opens nothing that was closed.
+ * Issues a new token for the user {@code root} when all existing tokens are lost. The token's hash
+ * is written to the metadata group directly through the nodes, which check certificates but not
+ * tokens. Recovery therefore grants no access that the caller did not already have.
  */
 final class AccessRecovery {
   private AccessRecovery() {}
 
-  /** Returns the new token. Other users, roles and tokens stay. */
+  /**
+   * Enables access control, adds a token for {@code root} and returns the token. Existing users,
+   * roles and tokens are kept.
+   */
   static String newRootToken(ClusterConnection cluster) {
     Path file = cluster.config().balancer().access();
     if (file != null) {

@@ -16,7 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code flotilla balancers}. */
+/**
+ * Implements {@code flotilla balancers}, which lists the registered balancers and removes the
+ * registrations of stopped ones.
+ */
 @Command(
     name = "balancers",
     description = {
@@ -51,7 +54,10 @@ public final class BalancersCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** Asks the nodes where possible, because they answer while all balancers are down. */
+  /**
+   * Fetches the list of balancers. Queries the nodes where possible, because that works even if all
+   * balancers are down.
+   */
   private static List<BalancerSummary> fetch(ClientOptions options) {
     if (options.cluster().balancer().isPresent() || options.token() != null) {
       return ClusterCommands.listIn(

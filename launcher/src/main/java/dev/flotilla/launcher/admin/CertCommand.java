@@ -31,7 +31,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code flotilla cert}: manages the certificates in a cluster's TLS directory. */
+/**
+ * Implements {@code flotilla cert}, which manages the certificates in a cluster's TLS directory. A
+ * holder is the process or person to whom a certificate is issued.
+ */
 @Command(
     name = "cert",
     synopsisSubcommandLabel = "COMMAND",
@@ -67,7 +70,10 @@ public final class CertCommand implements Runnable {
     throw new ParameterException(spec.commandLine(), "Which command?");
   }
 
-  /** The cluster configuration and its certificate directory, configured or default. */
+  /**
+   * The cluster configuration and its certificate directory, which is either the configured or the
+   * default one.
+   */
   private record Target(ClusterConfig config, CertificateFolder certificates) {
     static Target of(ClusterOptions options) {
       ClusterConfig config = options.cluster().config();
@@ -321,7 +327,10 @@ public final class CertCommand implements Runnable {
     return ExitCode.DONE;
   }
 
-  /** Fails if an earlier CA signed a current certificate: its holder would be locked out. */
+  /**
+   * Fails if a certificate in use was signed by an earlier CA, because distrusting that CA would
+   * lock out the holder.
+   */
   private static void requireAllSignedByCurrentCa(CertificateFolder certificates)
       throws IOException {
     X500Principal current = certificates.authorities().getFirst().getSubjectX500Principal();

@@ -159,7 +159,10 @@ public interface ClusterCommands {
     return exitCode(leaderless.isEmpty());
   }
 
-  /** Empty if the balancer is of a release without that field. */
+  /**
+   * Deserializes a list-valued field of a balancer's status. Returns an empty list if the field is
+   * absent, as in responses from older releases.
+   */
   static <T> List<T> listIn(JsonNode status, String field, Class<T> type) {
     return Json.MAPPER
         .readerForListOf(type)

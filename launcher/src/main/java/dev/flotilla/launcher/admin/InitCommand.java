@@ -26,11 +26,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code flotilla init}: bootstraps the nodes of a new cluster.
+ * Implements {@code flotilla init}, which bootstraps the nodes of a new cluster.
  *
- * <p>The nodes of the group {@code meta} are bootstrapped last, and its first election needs all of
- * them. So if {@code meta} has data, all nodes are bootstrapped and another run changes nothing. If
- * a run is interrupted before that point, the next run completes it.
+ * <p>The nodes of the metadata group are bootstrapped last, and that group's first election needs
+ * all of them. So if the metadata group has data, all nodes are bootstrapped and another run
+ * changes nothing. If a run is interrupted before that point, the next run completes it.
  */
 @Command(
     name = "init",
@@ -73,7 +73,7 @@ public final class InitCommand implements Callable<Integer> {
     try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
       NewCluster nodes =
           new NewCluster(config, cluster, terminal, timeout, options.cluster().argument());
-      // Some nodes of an initialised cluster may be down.
+      // Do not wait for all nodes if the cluster is already initialised, because some may be down.
       boolean isNew =
           !NewCluster.isInitialised(
               config, nodes.awaitNodes("init", view -> NewCluster.isInitialised(config, view)));
@@ -108,7 +108,11 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns a warning if a node could found the cluster at a level that others cannot join. */
+  /**
+   * Returns a warning if the nodes run different releases. A newer node could then bootstrap the
+   * cluster at a feature level (the cluster-wide format version) that the older nodes do not
+   * support.
+   */
   static Optional<String> mixedReleases(ClusterView view) {
     List<String> releases =
         view.nodes().stream()
@@ -124,7 +128,10 @@ public final class InitCommand implements Callable<Integer> {
                 .formatted(String.join(" and ", releases)));
   }
 
-  /** Bootstrapping would put empty groups beside the restored ones. */
+  /**
+   * Fails if a restore has started on any node, which a non-zero generation number indicates.
+   * Bootstrapping would create empty groups alongside the restored ones.
+   */
   static void requireNoRestore(ClusterView view) {
     if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {
       throw NewCluster.refused(
@@ -145,8 +152,9 @@ public final class InitCommand implements Callable<Integer> {
 
   /**
    * Finds a group whose initial members have all lost their data while later members still have it.
-   * Bootstrapping the initial members would create a second copy of the group with its own leader
-   * (H50). That cannot happen while one initial member still has its data.
+   * Bootstrapping the initial members would cause a split brain: a second copy of the group with
+   * its own leader (hazard H50 in {@code docs/internals/hazards.md}). This cannot happen while one
+   * initial member still has its data.
    */
   static Optional<String> groupHeldOnlyByLaterMembers(ClusterConfig config, ClusterView view) {
     return config.groups().stream()

@@ -24,6 +24,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla members}, which lists the members of Raft groups, and adds, removes or
+ * replaces a member.
+ */
 @Command(
     name = "members",
     description = {
@@ -46,7 +50,8 @@ public final class MembersCommand implements Callable<Integer> {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * A group that has lost its leader elects another within two seconds, unless it has no majority.
+   * How long a change waits for a leader. A group that has lost its leader elects another within
+   * two seconds, unless it has no quorum.
    */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(10);
 
@@ -63,7 +68,8 @@ public final class MembersCommand implements Callable<Integer> {
   }
 
   /**
-   * @param leaderTimeout how long a change waits for the group to elect a leader
+   * Creates the command with a custom limit on how long a change waits for the group to elect a
+   * leader.
    */
   MembersCommand(Terminal terminal, Duration leaderTimeout) {
     this.terminal = terminal;

@@ -34,12 +34,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one membership change until it is complete. When leadership moves, the new leader gets the
- * same request and continues. Repeating a request is safe, because it names the members to add and
- * remove.
+ * Runs one Raft membership change for {@code flotilla members} until it is complete. When
+ * leadership moves, the new leader gets the same request and continues. The request is idempotent,
+ * because it names the members to add and remove.
  */
 final class Reconfiguration implements AutoCloseable {
-  /** Time limit for a change that adds no member: it only has to find a leader. */
+  /** The timeout of a change that adds no member, and therefore has no catch-up phase. */
   static final Duration NO_CATCH_UP = Duration.ofSeconds(30);
 
   private static final long PAUSE_MILLIS = 200;
@@ -55,12 +55,12 @@ final class Reconfiguration implements AutoCloseable {
   private final ClusterConnection cluster;
   private final Duration leaderTimeout;
 
-  /** The node to add; 0 = none. */
+  /** The id of the node to add, or 0 if there is none. */
   private int added;
 
   private String address = "";
 
-  /** The node to remove; 0 = none. */
+  /** The id of the node to remove, or 0 if there is none. */
   private int removed;
 
   private ChangeStage shown = ChangeStage.CHANGE_STAGE_UNSPECIFIED;
@@ -82,9 +82,9 @@ final class Reconfiguration implements AutoCloseable {
   /**
    * Sets the node to add.
    *
-   * @param given its gRPC address; null = the one in the cluster file
-   * @throws CommandFailure when the node does not answer or hosts no replica of the group: it could
-   *     never catch up
+   * @param given the node's gRPC address, or null to use the address in the cluster file
+   * @throws CommandFailure if the node could never catch up, because it is unresponsive or hosts no
+   *     replica of the group
    */
   Reconfiguration add(String name, @Nullable String given) {
     added = node(name);
@@ -106,7 +106,8 @@ final class Reconfiguration implements AutoCloseable {
       }
       address = parsed.toString();
     }
-    // On a busy machine, loading classes and connecting can use up the first request's time.
+    // Try twice: on a busy machine, class loading and connecting can exhaust the first request's
+    // timeout.
     NodeStatus status = cluster.status(address).or(() -> cluster.status(address)).orElse(null);
     if (status == null) {
       throw CommandFailure.failed(
@@ -117,7 +118,9 @@ final class Reconfiguration implements AutoCloseable {
           "At " + address + " is " + status.getName() + ", not " + name + ".",
           "Check the address.");
     }
-    // From level 3 on, a node opens a replica as soon as meta names it as a learner.
+    // From release 0.2's feature level (the cluster-wide format version) on, a node opens a replica
+    // as soon as the metadata group lists the node as a learner. At lower levels, the replica must
+    // already exist.
     if (status.getLevel() < Levels.V0_2
         && status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
       throw CommandFailure.failed(
@@ -130,7 +133,7 @@ final class Reconfiguration implements AutoCloseable {
   /**
    * Sets the node to remove.
    *
-   * @throws CommandFailure when it is not a member
+   * @throws CommandFailure if the node is not a member
    */
   Reconfiguration remove(String name) {
     removed = node(name);
@@ -146,8 +149,8 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /**
-   * Finds a node's id by its name in the cluster file, or else takes the number at the end of the
-   * name.
+   * Returns the id of the named node from the cluster file, falling back to the number at the end
+   * of the name.
    */
   private int node(String name) {
     int id = config.node(name).map(ClusterConfig.Node::id).orElse(ClusterDocument.idOf(name));
@@ -190,10 +193,10 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /**
-   * Runs the change to its end.
+   * Runs the change to completion and returns the exit code.
    *
    * @param catchUp how long the new member may take to catch up
-   * @throws CommandFailure when the group refuses the change, or its outcome is unknown
+   * @throws CommandFailure if the group rejects the change, or the outcome is unknown
    */
   int run(Duration catchUp) throws InterruptedException {
     long deadline = System.nanoTime() + catchUp.plus(GRACE).toNanos();
@@ -232,7 +235,11 @@ final class Reconfiguration implements AutoCloseable {
     }
   }
 
-  /** It comes before the change, which may take long, and which the operator may interrupt. */
+  /**
+   * Warns if the resulting voters would violate the rule for spreading a group across sites (data
+   * centers). Runs before the change, because the change may take a long time and the operator may
+   * interrupt it.
+   */
   private void warnOfSites() {
     ClusterLayout layout = cluster.layoutMessage();
     if (layout.getSitesList().isEmpty()) {
@@ -252,7 +259,10 @@ final class Reconfiguration implements AutoCloseable {
         .ifPresent(text -> terminal.problem("warning: after this change " + text));
   }
 
-  /** Sends the request to the leader. Returns whether the change is complete; false = try again. */
+  /**
+   * Sends the request to the leader. Returns true if the change is complete, or false if the caller
+   * should retry.
+   */
   private boolean sendChange(Member leader, Duration catchUp, Duration left)
       throws InterruptedException {
     Deadline deadline = Deadline.after(left.toNanos(), TimeUnit.NANOSECONDS);
@@ -280,7 +290,7 @@ final class Reconfiguration implements AutoCloseable {
     return last.getStage() == ChangeStage.CHANGE_STAGE_DONE;
   }
 
-  /** Whether the change was refused only because another node leads now. */
+  /** Returns whether the change was rejected because the contacted node is no longer the leader. */
   private boolean leaderChanged(ChangeMembersProgress refusal, Member asked) {
     if (refusal.getLeader() != 0) {
       return refusal.getLeader() != asked.node().id();

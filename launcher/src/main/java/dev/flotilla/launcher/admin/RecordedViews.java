@@ -23,8 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Views of a cluster with what {@code meta} records: the wanted state and the running moves. While
- * that group does not answer, a view has only what the nodes say.
+ * Fetches cluster views that combine the nodes' status with the records of the metadata group, such
+ * as the desired state and the running slot migrations. While the metadata group is unavailable, a
+ * view contains only what the nodes report.
  */
 final class RecordedViews implements AutoCloseable {
   private final ClusterConnection cluster;
@@ -40,7 +41,9 @@ final class RecordedViews implements AutoCloseable {
 
   ClusterView fetch() {
     ClusterView view = cluster.fetchView();
-    // A node that has just restarted has lost its board, so all members are asked.
+    // Balancers report the requests that they rejected because of a limit to in-memory aggregators
+    // on the metadata group's nodes. A node loses these reports when it restarts, so all voters are
+    // queried.
     List<CompletableFuture<List<LimitRefusal>>> refusals =
         metaOf(view)
             .flatMap(group -> group.voters().stream())

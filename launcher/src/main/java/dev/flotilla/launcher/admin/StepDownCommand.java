@@ -23,6 +23,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla step-down}, which transfers the Raft leadership of one group, or of
+ * all groups that a node leads.
+ */
 @Command(
     name = "step-down",
     description = {
@@ -39,7 +43,7 @@ import picocli.CommandLine.Parameters;
 public final class StepDownCommand implements Callable<Integer> {
   private static final int TRANSFER_MILLIS = 3_000;
 
-  /** Covers all transfers of a node and the request itself. */
+  /** The timeout of a request to a node, including all of the node's leadership transfers. */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -61,7 +65,7 @@ public final class StepDownCommand implements Callable<Integer> {
     }
     ClusterConfig cluster = options.cluster().config();
     if (cluster.group(target).isEmpty()) {
-      // The node, or some of its groups, may have come after the file was written.
+      // The node, or some of its groups, may have been added after the cluster file was written.
       try (ClusterConnection connection = new ClusterConnection(cluster, TIMEOUT, false)) {
         cluster = connection.config();
       }

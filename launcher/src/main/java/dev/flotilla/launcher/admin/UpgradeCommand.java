@@ -28,6 +28,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla upgrade}, which shows the progress of a rolling upgrade and finalizes
+ * it. Finalizing raises the feature level, the cluster-wide version that enables new formats and
+ * rules out a downgrade.
+ */
 @Command(
     name = "upgrade",
     description = {
@@ -45,6 +50,8 @@ import picocli.CommandLine.Parameters;
 public final class UpgradeCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** The version assumed for a balancer that reports none. */
   private static final String OLD_VERSION = "0.1.0";
 
   @Mixin private ClusterOptions options = new ClusterOptions();
@@ -98,7 +105,10 @@ public final class UpgradeCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** The quotas, after waiting at most so long for their recount. Empty if meta does not answer. */
+  /**
+   * Fetches the quotas, waiting up to {@code wait} for the recount of their usage that an upgrade
+   * can trigger. Returns an empty list if the metadata group is unavailable.
+   */
   private static List<QuotaStatus> quotas(ClusterConnection cluster, Duration wait)
       throws InterruptedException {
     long deadline = System.nanoTime() + wait.toNanos();

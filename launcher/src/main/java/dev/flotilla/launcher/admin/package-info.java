@@ -1,4 +1,7 @@
-/** Commands that show and change a running cluster: its groups, its users and its certificates. */
+/**
+ * Cluster administration commands, which inspect and change a running cluster's Raft groups, users
+ * and certificates.
+ */
 @NullMarked
 package dev.flotilla.launcher.admin;
 

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.util.Objects;
 
-/** Turns trouble with a target or with the cluster into a command's message and exit code. */
+/**
+ * Translates failures of the backup storage or of the cluster into a command's error message and
+ * exit code.
+ */
 public final class BackupFailures {
   private BackupFailures() {}
 
@@ -29,7 +32,10 @@ public final class BackupFailures {
     };
   }
 
-  /** Empty unless the file system has denied access. */
+  /**
+   * Returns advice on file permissions if the file system denied access, and otherwise an empty
+   * string.
+   */
   private static String adviceOnRights(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof AccessDeniedException denied) {
@@ -41,9 +47,10 @@ public final class BackupFailures {
   }
 
   /**
-   * For a command that writes only to its {@link WorkFolder}, so that a full disk is that one.
+   * Translates the failure of a command that rebuilds group state from a backup. Such a command
+   * writes only to its {@link WorkFolder}, so a full disk must be the disk of that directory.
    *
-   * @param room what the folder must hold, such as "twice the data"
+   * @param room the space that the directory needs, such as "twice the data"
    */
   public static CommandFailure ofRebuilding(Exception failure, String room) {
     if (DiskFullException.isCauseOf(failure)) {
@@ -56,7 +63,10 @@ public final class BackupFailures {
         failure instanceof IOException io ? io : new IOException(failure.toString(), failure));
   }
 
-  /** Only a lower-case word is capitalized, so that a path or an object's name stays as it is. */
+  /**
+   * Formats a message as a sentence with a final period. Only a few known English words are
+   * capitalized, so that a leading path or object name is left unchanged.
+   */
   public static String sentence(String text) {
     String ended = text.endsWith(".") ? text : text + ".";
     return ended.matches("(?s)(cannot|wrong|the|several|there|another|no|a) .*")

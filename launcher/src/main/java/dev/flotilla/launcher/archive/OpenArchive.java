@@ -17,9 +17,15 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** A target with its key, and the threads that move its objects. */
+/**
+ * An opened backup archive. Owns the target (the backup storage location) and the thread pool that
+ * uploads and downloads the target's objects.
+ */
 public final class OpenArchive implements AutoCloseable {
-  /** Each thread holds a few copies of an object of about 8 MiB. */
+  /**
+   * The number of transfer threads. Each thread keeps a few copies of an object of about 8 MiB in
+   * memory.
+   */
   private static final int THREADS = 4;
 
   private final Target target;
@@ -43,7 +49,11 @@ public final class OpenArchive implements AutoCloseable {
     return archive;
   }
 
-  /** Like {@link Archive#generations(String)}, but an empty target is most likely a wrong path. */
+  /**
+   * Returns the target's generations (separate histories of a cluster; each restore starts a new
+   * one). Unlike {@link Archive#generations(String)}, fails if there are none, because an empty
+   * target most likely means a wrong path.
+   */
   public List<Generation> generations(@Nullable String only) throws ArchiveException {
     List<Generation> generations = archive.generations(only);
     if (generations.isEmpty()) {

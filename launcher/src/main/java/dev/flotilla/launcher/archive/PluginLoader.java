@@ -12,9 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
 
-/** Loads S3 and encryption from their folder of jars, which is on no class path. */
+/**
+ * Loads the backup plugins for S3 and encryption from a directory of jars that is not on the class
+ * path.
+ */
 public final class PluginLoader {
-  /** The start script sets it to the folder. */
+  /** The system property in which the start script passes the plugin directory. */
   private static final String FOLDER_PROPERTY = "flotilla.backupPlugins";
 
   private PluginLoader() {}
@@ -32,7 +35,7 @@ public final class PluginLoader {
     } catch (IOException e) {
       throw absent(folder);
     }
-    // It stays open until the command exits.
+    // The class loader stays open until the command exits.
     ClassLoader loader =
         new URLClassLoader(jars.toArray(URL[]::new), BackupPlugins.class.getClassLoader());
     return ServiceLoader.load(BackupPlugins.class, loader)

@@ -7,8 +7,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Shows a long step's bytes and time left. A terminal gets one line that changes. Otherwise
- * standard error gets a line every ten seconds, so a short step prints nothing.
+ * Displays the bytes processed and the time remaining for a step of a backup or restore. On an
+ * interactive terminal, a single line is updated in place. Otherwise a line is written to standard
+ * error every ten seconds, so a short step prints nothing.
  */
 public final class ProgressDisplay {
   private static final long LOG_EVERY_NANOS = Duration.ofSeconds(10).toNanos();

@@ -25,7 +25,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What to restore from a target, and how. */
+/**
+ * The command-line options that select what to restore from a target (a backup storage location), a
+ * snapshot file or Redis RDB files. A target is restored to a cut (a consistent set of log
+ * positions, one per group) within a generation (one history of the cluster; each restore starts a
+ * new one).
+ */
 public final class RestoreOptions {
   @Option(
       names = "--to",
@@ -65,14 +70,15 @@ public final class RestoreOptions {
     return shiftTtl;
   }
 
+  /** Returns the lower bound for new revisions in the restored cluster. */
   public long floor() {
     return floor;
   }
 
   /**
-   * Finds the point without reading its data.
+   * Opens the source and locates the restore point, without reading its data.
    *
-   * @throws CommandFailure when an option is invalid
+   * @throws CommandFailure if an option is invalid
    */
   public RestoreSource open(List<String> locations, ScratchFiles scratch, Terminal terminal)
       throws IOException {
@@ -136,7 +142,10 @@ public final class RestoreOptions {
     }
   }
 
-  /** The options for a command that this one starts. A relative time must not move meanwhile. */
+  /**
+   * Returns these options as arguments for a child process. A relative time is converted to an
+   * absolute one, so that both processes select the same restore point.
+   */
   public List<String> arguments() {
     List<String> arguments = new ArrayList<>(target.arguments());
     if (to != null) {

@@ -9,9 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Refuses a target in a folder whose content another command deletes. */
+/**
+ * Rejects a target (a backup storage location) that is nested in a directory that another command
+ * may delete: a node's data directory, or a generation of another target. A generation is the
+ * subdirectory that holds the backups of one history of a cluster.
+ */
 final class TargetLayout {
-  /** Opens a folder or a prefix around the target. */
+  /** Opens a directory or S3 prefix, such as an ancestor of the target, for listing. */
   interface Opener {
     Target open(String location) throws IOException;
   }
@@ -29,7 +33,10 @@ final class TargetLayout {
     }
   }
 
-  /** Asks only about those folders of the path that are named like a generation. */
+  /**
+   * Fails if the location is a generation or is inside one. Lists only the directories on the path
+   * that are named like a generation.
+   */
   static void requireOutsideGenerations(String location, Opener opener) {
     for (String at = location; at.contains("/"); at = at.substring(0, at.lastIndexOf('/'))) {
       String name = at.substring(at.lastIndexOf('/') + 1);
@@ -43,14 +50,20 @@ final class TargetLayout {
     }
   }
 
-  /** Whether a local folder of this name has been a target. */
+  /**
+   * Returns whether the named local directory contains generations, which shows that it has been
+   * used as a target.
+   */
   static boolean hasGenerations(Path workingFolder, String name) {
     return name.indexOf(0) < 0
         && folders(name, at -> new FolderTarget(workingFolder.resolve(at))).stream()
             .anyMatch(ObjectNames.GENERATION.asMatchPredicate());
   }
 
-  /** Empty if they cannot be listed. If that matters, the command's own calls will say why. */
+  /**
+   * Lists the subdirectories of a location, or returns an empty list on an I/O error. If the error
+   * matters, the command's later accesses report it.
+   */
   static List<String> folders(String location, Opener opener) {
     try (Target target = opener.open(location)) {
       return target.folders();

@@ -26,7 +26,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** How to reach and decrypt a backup target. The command itself takes the folder or URL. */
+/**
+ * The command-line options for accessing and decrypting a target (a backup storage location: a
+ * local directory or an S3 prefix). The location itself is a parameter of the command that includes
+ * these options.
+ */
 public final class TargetOptions {
   public static final String TARGET_HELP = "A folder, or s3://BUCKET/PREFIX.";
 
@@ -35,7 +39,9 @@ public final class TargetOptions {
   private static final Pattern S3_URL =
       Pattern.compile("s3://([A-Za-z0-9][A-Za-z0-9._-]{1,254})(?:/+(.*?))?/*");
 
-  /** Where the credentials for S3 come from. */
+  /**
+   * The source of the S3 credentials. The constants are lower case because they are option values.
+   */
   public enum CredentialSource {
     environment,
     instance,
@@ -101,9 +107,7 @@ public final class TargetOptions {
     this(environment, Path.of(""));
   }
 
-  /**
-   * @param workingFolder where relative targets are
-   */
+  /** Creates options that resolve relative target paths against {@code workingFolder}. */
   public TargetOptions(Map<String, String> environment, Path workingFolder) {
     this.environment = environment;
     this.workingFolder = workingFolder;
@@ -118,15 +122,15 @@ public final class TargetOptions {
   }
 
   /**
-   * Loads the key and prepares the target. Writes nothing.
+   * Loads the encryption key and opens the target, without writing anything.
    *
-   * @throws CommandFailure when the target, an option or the key file is wrong
+   * @throws CommandFailure if the target, an option or the key file is invalid
    */
   public OpenArchive open(String target) {
     Target folder = isS3(target) ? null : folder(target);
     if (folder == null) {
       TargetSpelling.check(target);
-      var _ = s3Settings(target); // a wrong option is refused before the plugins are loaded
+      var _ = s3Settings(target); // Rejects invalid options before the plugins are loaded.
     }
     Optional<Path> keyFile = keyFile();
     if (folder != null && keyFile.isEmpty()) {
@@ -141,7 +145,11 @@ public final class TargetOptions {
     }
   }
 
-  /** Release 0.3 took any name for a folder. The scripts that have put backups there go on. */
+  /**
+   * Opens a local target. Release 0.3 accepted any name as a directory, so a name that fails
+   * validation only causes a warning if the directory already contains backups. This keeps existing
+   * scripts working.
+   */
   private Target folder(String target) {
     try {
       TargetSpelling.check(target);
@@ -161,7 +169,11 @@ public final class TargetOptions {
     return new FolderTarget(workingFolder.resolve(target));
   }
 
-  /** A script may always pass them. But acme/db may as well be a bucket that lacks its s3://. */
+  /**
+   * Checks for S3 options that were given with a local target. Usually only warns, because a script
+   * may pass them unconditionally. Fails if the target, such as {@code acme/db}, is not an existing
+   * directory and could be a bucket with {@code s3://} left out.
+   */
   private void checkOptionsOfS3(String target) {
     List<String> given =
         arguments().stream()
@@ -189,7 +201,8 @@ public final class TargetOptions {
     S3Settings s3 = s3Settings(target);
     TargetLayout.Opener opener = at -> plugins.s3(s3.withPrefix(prefix(at)));
     TargetLayout.requireOutsideGenerations(s3.location(), opener);
-    // Release 0.3.0 kept doubled slashes, and Amazon takes them for another prefix.
+    // Release 0.3.0 kept doubled slashes, which Amazon S3 treats as a different prefix. Use the
+    // unnormalized prefix if the backups are there.
     if (!prefix(target).equals(s3.prefix())
         && TargetLayout.folders(target, opener).stream()
             .anyMatch(ObjectNames.GENERATION.asMatchPredicate())
@@ -274,7 +287,10 @@ public final class TargetOptions {
     return Optional.ofNullable(option).filter(text -> !text.isBlank()).or(() -> variable(variable));
   }
 
-  /** A default of plain HTTP would be a surprise here. */
+  /**
+   * Parses an endpoint URL. The scheme is required, because users would not expect a default of
+   * unencrypted HTTP.
+   */
   private static URI server(String given) {
     if (given.matches(".*[@?#].*")) {
       throw CommandFailure.usage(
@@ -292,7 +308,10 @@ public final class TargetOptions {
             + given.substring(scheme).replaceFirst("/+$", ""));
   }
 
-  /** Consoles show a bucket's URL, whereas other paths are those of a gateway. */
+  /**
+   * Rejects an endpoint whose path starts with the bucket name, as in URLs copied from a provider's
+   * web console. Other paths are allowed, because a gateway may need them.
+   */
   private static void requireNoBucket(URI server, String bucket) {
     if ((server.getPath() + "/").startsWith("/" + bucket + "/")) {
       throw CommandFailure.usage(
@@ -315,7 +334,10 @@ public final class TargetOptions {
     };
   }
 
-  /** A token that is meant for another server is never shown to Amazon. */
+  /**
+   * Returns web identity credentials. The STS endpoint defaults to the S3 endpoint if that is not
+   * Amazon's, so that a token meant for another server is never sent to Amazon.
+   */
   private S3Settings.Login webIdentity(Optional<URI> server) {
     return new S3Settings.WebIdentity(
         required("AWS_ROLE_ARN"),
@@ -335,7 +357,10 @@ public final class TargetOptions {
                 "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or choose a role with --s3-credentials."));
   }
 
-  /** A Secret or a file of variables often ends a value with a line break. */
+  /**
+   * Returns an environment variable without surrounding whitespace, or empty if it is unset or
+   * blank. Values from Kubernetes Secrets or env files often end with a line break.
+   */
   private Optional<String> variable(String name) {
     return Optional.ofNullable(environment.get(name))
         .map(String::strip)
@@ -346,7 +371,7 @@ public final class TargetOptions {
     return variable(name).or(() -> variable(name.toUpperCase(Locale.ROOT))).orElse("");
   }
 
-  /** The options as they were given, for a command that this one starts. */
+  /** Returns the options that were set, as arguments for a child process. */
   public List<String> arguments() {
     List<String> arguments = new ArrayList<>();
     if (key != null) {

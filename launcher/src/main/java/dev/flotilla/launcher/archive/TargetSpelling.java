@@ -6,8 +6,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Refuses the ways in which other tools name a remote place. Each is also a valid name of a local
- * folder, where a backup would succeed and protect nothing.
+ * Validates the syntax of a target (a backup storage location), and rejects the notations that
+ * other tools use for remote storage, such as {@code s3a://bucket} or {@code host:path}. Such a
+ * string is also a valid local path, so the backup would silently be written to the local disk.
  */
 final class TargetSpelling {
   private static final String S3_FORM = "s3://BUCKET/PREFIX";
@@ -21,14 +22,19 @@ final class TargetSpelling {
   private static final Pattern SERVICE =
       Pattern.compile("(?i)(?!sftp|ssh|nfs|smb)[a-z][a-z0-9+]*://.*|(b2|r2|minio|azure|rclone):.*");
 
-  /** A colon before the first slash, unless it is that of a time of day. */
+  /**
+   * Matches a Windows UNC path, or a colon before the first slash (as in {@code host:path}) unless
+   * the colon is part of a time of day.
+   */
   private static final Pattern HOST =
       Pattern.compile("(?![^/:]*[0-9]{2}:[0-9]{2}(?![0-9]))[^/:]*:.*|\\\\\\\\.*");
 
   private TargetSpelling() {}
 
   /**
-   * @throws CommandFailure unless the target is a path, or begins like a URL of S3
+   * Validates the syntax of a target.
+   *
+   * @throws CommandFailure unless the target is a local path or starts like an S3 URL
    */
   static void check(String target) {
     if (target.isBlank()) {
@@ -78,7 +84,10 @@ final class TargetSpelling {
     checkExpanded(target);
   }
 
-  /** No shell expands a name in quotes, after {@code =}, or in a service's unit. */
+  /**
+   * Rejects a path that starts with an unexpanded {@code ~} or variable. Shell expansion can be
+   * missing in quotes, after {@code =}, or in a systemd unit.
+   */
   static void checkExpanded(String path) {
     if (path.startsWith("~")) {
       throw CommandFailure.usage(
@@ -92,7 +101,7 @@ final class TargetSpelling {
   }
 
   static CommandFailure refusal(String target, String advice) {
-    // A URL may have a password.
+    // Keep a user name and password in the URL out of the message.
     String login = "(?<=://)[^/@]*:[^/@]*@";
     return CommandFailure.usage(
         "Expected a folder or %s, found '%s'.".formatted(S3_FORM, target.replaceAll(login, "")),

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A private folder in which a command replays and builds states. They are not encrypted, so closing
- * deletes it, and so does a signal that ends the process. The next command deletes one that a
- * killed command has left.
+ * A temporary directory, accessible only to its owner, in which a command replays backups and
+ * builds the groups' state. The contents are not encrypted, so the directory is deleted on close
+ * and when a signal terminates the process. A directory left behind by a killed command is deleted
+ * by the next command.
  */
 public final class WorkFolder implements AutoCloseable {
   private static final String PREFIX = "flotilla-work-";
@@ -37,7 +38,8 @@ public final class WorkFolder implements AutoCloseable {
   private final Thread onSignal = new Thread(this::deleteWhileInUse, "delete-work-folder");
 
   /**
-   * @param parent null for the system's temporary folder
+   * Creates a work directory in {@code parent}, or in the system's temporary directory if {@code
+   * parent} is null.
    */
   public WorkFolder(@Nullable Path parent) throws IOException {
     this(parent, RocksDbResources.Options.DEFAULT);
@@ -73,7 +75,8 @@ public final class WorkFolder implements AutoCloseable {
     try (DirectoryStream<Path> siblings =
         Files.newDirectoryStream(path.resolveSibling(""), PREFIX + "[0-9]*")) {
       for (Path sibling : siblings) {
-        // Its owner makes the inner folder only once it has the lock.
+        // A command creates the states subdirectory only after it has taken the lock, so this skips
+        // a directory that is still being set up.
         if (Files.isDirectory(sibling, LinkOption.NOFOLLOW_LINKS)
             && Files.isDirectory(sibling.resolve(STATES))
             && Files.getOwner(sibling, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(path))) {
@@ -87,7 +90,7 @@ public final class WorkFolder implements AutoCloseable {
     try (DirectoryLock _ = DirectoryLock.acquire(folder)) {
       FileTree.delete(folder);
     } catch (DirectoryInUseException _) {
-      // Its command still runs.
+      // The command that owns the directory is still running.
     }
   }
 
@@ -99,7 +102,7 @@ public final class WorkFolder implements AutoCloseable {
     return workspace;
   }
 
-  /** All engines of the workspace must be closed. */
+  /** Deletes the directory. The caller must first close all storage engines of the workspace. */
   @Override
   public void close() throws IOException {
     resources.close();
@@ -122,14 +125,20 @@ public final class WorkFolder implements AutoCloseable {
     FileTree.delete(path);
   }
 
-  /** The command has failed only because its files are gone, which is not worth a message. */
+  /**
+   * Blocks until the JVM, which is shutting down, halts. The command has failed only because the
+   * shutdown hook deleted its files, so the failure should not be reported.
+   */
   private static void awaitHalt() {
     while (true) {
       LockSupport.park();
     }
   }
 
-  /** Other threads may still add files, until they stumble over the missing ones. */
+  /**
+   * Deletes the directory from the shutdown hook. Retries, because other threads may keep creating
+   * files until they fail on the deleted ones.
+   */
   private void deleteWhileInUse() {
     for (int attempt = 1; Files.exists(path); attempt++) {
       try {

@@ -1,6 +1,7 @@
 /**
- * What the commands that name a backup target share: its options, its key and plugins, a folder to
- * work in, and the display of progress and failures.
+ * Command-line support for backup and restore, shared by all commands that access a target (a
+ * backup storage location): option parsing, loading of the encryption key and plugins, a temporary
+ * work directory, and reporting of progress and failures.
  */
 @NullMarked
 package dev.flotilla.launcher.archive;

@@ -17,7 +17,9 @@ import java.nio.file.Files;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A backup command's connection to the nodes. */
+/**
+ * The connection from a backup agent (a {@code flotilla backup} process) to the cluster's nodes.
+ */
 final class AgentConnection implements AutoCloseable {
   private static final Duration LEASE_POLL = Duration.ofMillis(500);
 
@@ -25,7 +27,10 @@ final class AgentConnection implements AutoCloseable {
   private final Network network;
   private final GrpcClusterSource source;
 
-  /** Uses the certificate {@code backup}, or the operator's where that is missing. */
+  /**
+   * Connects with the {@code backup} certificate, or with the {@code admin} certificate if the
+   * former is missing.
+   */
   AgentConnection(ClusterOption cluster) {
     ClusterConfig config = cluster.config();
     ClusterConfig.Tls tls = config.security().tls();
@@ -44,7 +49,10 @@ final class AgentConnection implements AutoCloseable {
     return source;
   }
 
-  /** Takes the target's lease. Waits as long as that of a killed writer lasts. */
+  /**
+   * Acquires the writer lease of the target (the backup storage location) and opens a session. If
+   * another writer holds the lease, retries long enough for the lease of a killed writer to expire.
+   */
   WriterSession write(Archive archive, String command, Terminal terminal)
       throws IOException, InterruptedException {
     String writer =

@@ -5,7 +5,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** The parent of the commands for backups. */
+/** The {@code flotilla backup} command, which only groups its subcommands. */
 @Command(
     name = "backup",
     synopsisSubcommandLabel = "COMMAND",

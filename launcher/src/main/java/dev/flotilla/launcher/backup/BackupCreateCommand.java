@@ -21,6 +21,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla backup create}, which writes one online backup to a target (a backup
+ * storage location). The backup captures a consistent cut (one log position per group), and is
+ * stored under the current generation (the cluster's history since it was created or last
+ * restored).
+ */
 @Command(
     name = "create",
     description = {

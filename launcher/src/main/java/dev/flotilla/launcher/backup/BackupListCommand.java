@@ -30,6 +30,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla backup list}, which shows the backups and restorable time ranges in a
+ * target (a backup storage location). The output is grouped by generation (one history of a
+ * cluster; each restore starts a new one). A backup's time is that of its cut, the consistent set
+ * of log positions that it captures.
+ */
 @Command(
     name = "list",
     description = {
@@ -116,7 +122,8 @@ final class BackupListCommand implements Callable<Integer> {
     if (ranges.isEmpty() && !generation.backups().isEmpty()) {
       lines.add(terminal.red("Nothing of it can be restored."));
     }
-    // Between backups that stand alone every time is a gap, and the table has said so.
+    // Without an archived log, only the backups' own times are restorable, and the table already
+    // lists those.
     if (ranges.stream().anyMatch(range -> range.fromMillis() < range.toMillis())) {
       for (int i = 0; i < ranges.size(); i++) {
         RestorableRange range = ranges.get(i);

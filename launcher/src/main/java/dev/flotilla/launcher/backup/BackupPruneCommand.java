@@ -29,6 +29,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla backup prune}, which applies a retention period to a target (a backup
+ * storage location). Alternatively deletes a single backup, or an earlier generation (the cluster's
+ * history before a restore).
+ */
 @Command(
     name = "prune",
     description = {
@@ -75,7 +80,8 @@ final class BackupPruneCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    // A default could delete what the service was told to keep.
+    // --keep has no default, because a default could delete backups that "flotilla backup run" is
+    // configured to retain.
     if ((keep == null) == (drop == null)) {
       throw CommandFailure.usage(
           "Name either --keep or --drop.",
@@ -97,7 +103,7 @@ final class BackupPruneCommand implements Callable<Integer> {
         if (keep == null) {
           pruned = pruner.drop(Objects.requireNonNull(drop), allowLast);
         } else {
-          // Shown before anything is deleted: whoever wrote 1m may have meant a month.
+          // Print the cut-off before deleting anything: a user who wrote 1m may have meant a month.
           pruned =
               pruner.prune(
                   keep,

@@ -18,6 +18,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla backup retire}, which makes the cluster stop monitoring the age of the
+ * backups in a target (a backup storage location).
+ */
 @Command(
     name = "retire",
     description = {
@@ -61,7 +65,10 @@ final class BackupRetireCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** Also takes the spelling with which the backups were written, if it fits only one target. */
+  /**
+   * Returns the name under which the cluster has recorded the target. Also accepts the path or URL
+   * as it was passed to the backup commands, if exactly one recorded target matches.
+   */
   private String find(SortedSet<String> known) throws IOException {
     if (known.contains(target)) {
       return target;

@@ -39,6 +39,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla backup run}, the service for point-in-time recovery. The service takes
+ * periodic backups, archives the Raft logs to a target (a backup storage location) through a local
+ * spool directory, and prunes old backups. Each restorable point is a cut: a consistent set of log
+ * positions, one per group.
+ */
 @Command(
     name = "run",
     description = {
@@ -52,7 +58,10 @@ final class BackupRunCommand implements Callable<Integer> {
   private static final Duration MAX_CUT_PERIOD = Duration.ofSeconds(30);
   private static final Duration STOP_TIME = Duration.ofSeconds(15);
 
-  /** So many groups' logs are read at once. Each takes the memory of a page. */
+  /**
+   * The maximum number of groups whose logs are read concurrently. Each read buffers one page of
+   * log entries.
+   */
   private static final int LOG_READS = 16;
 
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
@@ -116,7 +125,7 @@ final class BackupRunCommand implements Callable<Integer> {
         AgentConnection agent = new AgentConnection(cluster);
         WriterSession session = agent.write(open.archive(), "run", terminal)) {
       String location = open.archive().store().location();
-      // Each target has a spool of its own.
+      // Each target gets a separate spool directory.
       Path folder = spool.resolve(UUID.nameUUIDFromBytes(location.getBytes(UTF_8)).toString());
       try (DirectoryLock _ = lock(folder)) {
         ArchiveService service =
@@ -148,7 +157,10 @@ final class BackupRunCommand implements Callable<Integer> {
         every, keep, cutEvery, pruneEvery, spoolLimit, writeOptions.readBack());
   }
 
-  /** A spool that was deleted is made again, unless that would also make the target again. */
+  /**
+   * Opens the spool's directory of log segments. The directory is recreated if it is deleted,
+   * unless it is inside the target, because that would also recreate a target that has disappeared.
+   */
   private static FolderTarget segments(Path folder, String target) {
     return new FolderTarget(
         folder.resolve("segments"), !folder.toAbsolutePath().normalize().startsWith(target));
@@ -180,7 +192,8 @@ final class BackupRunCommand implements Callable<Integer> {
     stop.countDown();
     try {
       if (asked) {
-        // A backup that is under way is abandoned; the next one reuses its objects.
+        // Wait only for the first two tasks, which archive the log. A backup in progress is
+        // abandoned; the next backup reuses its objects.
         start(
                 "finishing",
                 () -> {

@@ -29,6 +29,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla backup verify}, which reads every object in a target (a backup storage
+ * location) and reports those that are missing or damaged. The check can be limited to one
+ * generation (one history of a cluster; each restore starts a new one).
+ */
 @Command(
     name = "verify",
     description =

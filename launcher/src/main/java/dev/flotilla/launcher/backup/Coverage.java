@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The times of a generation that can be restored in spite of its damage, as {@code --to} takes
- * them.
+ * The time ranges to which a generation (one history of a cluster in the backup storage) can be
+ * restored, taking missing and damaged objects into account. The bounds are valid values of the
+ * restore option {@code --to}. Each is the time of a cut, a consistent set of log positions with
+ * one position per group.
  *
- * @param gaps one between each two ranges
+ * @param gaps the gap between each pair of consecutive ranges
  */
 record Coverage(Generation generation, List<RestorableRange> ranges, List<Gap> gaps) {
   record Gap(long afterMillis, long beforeMillis, String reason) {}

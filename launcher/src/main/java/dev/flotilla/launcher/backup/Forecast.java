@@ -16,9 +16,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a restore without {@code --to} will do. The restore's own code finds that out.
+ * A preview of what a restore without {@code --to} would select: the cut (a consistent point across
+ * all groups' logs) and its generation (one history of the cluster). The preview uses the same
+ * selection code as the restore.
  *
- * @param damaged whether damage stands in its way
+ * @param text the preview for human readers
+ * @param document the preview for JSON output
+ * @param damaged whether a missing or damaged object would prevent the restore
  */
 record Forecast(String text, Map<String, @Nullable Object> document, boolean damaged) {
 

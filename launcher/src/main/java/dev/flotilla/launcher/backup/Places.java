@@ -6,20 +6,24 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Compares the places of targets, as far as this machine can. */
+/**
+ * Compares the locations of backup targets (directories or S3 prefixes), as far as that is possible
+ * from this machine.
+ */
 final class Places {
   private static final String S3 = "s3://";
 
   private Places() {}
 
   /**
-   * Whether two places are certainly two targets. Endpoints tell nothing, because a server may have
-   * many names. Nor does a folder that is absent or empty here: it may be this one's path on
-   * another machine.
+   * Returns whether two locations are certainly different targets. Different S3 endpoints are
+   * inconclusive, because a server may have many names. A directory {@code other} that is absent or
+   * empty on this machine is also inconclusive, because it may be another machine's path to the
+   * same target.
    */
   static boolean areTwo(String here, String other) {
     if (other.startsWith(S3)) {
-      // A folder may be a mounted bucket.
+      // A local directory may be a mount of the other location's bucket.
       return here.startsWith(S3) && !bucketAndPrefix(here).equals(bucketAndPrefix(other));
     }
     try (Stream<Path> content = Files.list(Path.of(other))) {

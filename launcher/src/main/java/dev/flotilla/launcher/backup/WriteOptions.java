@@ -5,7 +5,9 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import picocli.CommandLine.Option;
 
-/** Options of the commands that add backups to a target. */
+/**
+ * The options shared by the commands that write backups to a target (a backup storage location).
+ */
 final class WriteOptions {
   @Option(
       names = "--no-encryption",
@@ -19,6 +21,10 @@ final class WriteOptions {
           "Shares the objects of earlier backups without reading and checking them. Saves downloads.")
   private boolean noReadBack;
 
+  /**
+   * Returns whether objects of earlier backups are downloaded and verified before a new backup
+   * reuses them.
+   */
   boolean readBack() {
     return !noReadBack;
   }

@@ -1,4 +1,4 @@
-/** {@code flotilla backup}. */
+/** Backup and continuous log archiving commands: {@code flotilla backup} and its subcommands. */
 @NullMarked
 package dev.flotilla.launcher.backup;
 

@@ -86,6 +86,9 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   }
 
   /**
+   * Issues a certificate with a new key pair. The certificate expires no later than the CA's
+   * certificate.
+   *
    * @param addresses the server's host names and IP addresses; empty for a client certificate
    */
   Issued issue(
@@ -149,7 +152,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   /**
    * Returns a new CRL with the given certificates added.
    *
-   * @param before the previous CRL; null = none
+   * @param before the previous CRL, or null if there is none
    */
   X509CRL revoke(Collection<X509Certificate> revoked, @Nullable X509CRL before, Instant now) {
     try {
@@ -186,7 +189,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     }
   }
 
-  /** A random positive serial number of 16 bytes; RFC 5280 allows 20. */
+  /** Returns a random positive serial number of 16 bytes; RFC 5280 allows 20. */
   private static BigInteger serial() {
     return new BigInteger(126, RANDOM).setBit(126);
   }

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster's certificate directory: {@code ca.crt} (the trusted CAs, the signing CA first), {@code
- * ca.key}, {@code ca.crl}, and {@code NAME.crt} and {@code NAME.key} for each holder. Files are
- * replaced atomically, because running processes reload them.
+ * ca.key}, {@code ca.crl}, and {@code NAME.crt} and {@code NAME.key} for each holder (a process or
+ * person with a certificate). Files are replaced atomically, because running processes reload them.
  */
 public final class CertificateFolder {
   public static final String CA = "ca";
@@ -45,7 +45,9 @@ public final class CertificateFolder {
   private static final String KEY = ".key";
   private static final String REVOKED = ".crl";
 
-  /** Keeps replaced certificates until they expire, so that they can still be revoked. */
+  /**
+   * The file that keeps replaced certificates until they expire, so that they can still be revoked.
+   */
   private static final String REPLACED = "replaced.pem";
 
   private static final Duration EXPIRES_SOON = Duration.ofDays(30);
@@ -130,7 +132,7 @@ public final class CertificateFolder {
     write(CA + CERTIFICATE, trusted, false);
   }
 
-  /** The trusted authorities, the signing one first. */
+  /** Returns the certificates of the trusted CAs, with the signing CA first. */
   public List<X509Certificate> authorities() throws IOException {
     return Pem.certificates(folder.resolve(CA + CERTIFICATE));
   }
@@ -140,7 +142,10 @@ public final class CertificateFolder {
   }
 
   /**
-   * @throws IOException if the CA key is invalid or missing, as it is on the nodes' machines
+   * Loads the signing CA.
+   *
+   * @throws IOException if the CA key is invalid or missing; the key is normally absent from the
+   *     nodes' machines
    */
   private CertificateAuthority authority() throws IOException {
     return new CertificateAuthority(authorities().getFirst(), Pem.key(folder.resolve(CA + KEY)));
@@ -169,14 +174,15 @@ public final class CertificateFolder {
     write(name + CERTIFICATE, List.of(made.certificate()), false);
   }
 
-  /** The holders' certificates by name. */
+  /** Returns the holders' certificates by file name, without extension. */
   public Map<String, X509Certificate> issued() throws IOException {
     Map<String, X509Certificate> found = new TreeMap<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*" + CERTIFICATE)) {
       for (Path file : files) {
         String name = String.valueOf(file.getFileName());
         name = name.substring(0, name.length() - CERTIFICATE.length());
-        if (!name.equals(CA) && !name.startsWith("._")) { // macOS adds those to a copy
+        // macOS adds "._" metadata files when it copies a directory.
+        if (!name.equals(CA) && !name.startsWith("._")) {
           found.put(name, Pem.certificates(file).getFirst());
         }
       }
@@ -184,7 +190,10 @@ public final class CertificateFolder {
     return found;
   }
 
-  /** The wanted host names and IP addresses that are not among a certificate's, in any spelling. */
+  /**
+   * Returns the host names and IP addresses in {@code wanted} that are not in {@code present},
+   * ignoring case and differences in IP notation.
+   */
   public static List<String> missingAddresses(
       Collection<String> wanted, Collection<String> present) {
     Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
@@ -195,7 +204,8 @@ public final class CertificateFolder {
   }
 
   /**
-   * Whether the holder's certificate has its identity and all its addresses, and is not revoked.
+   * Returns whether the holder's certificate has the expected identity, covers all the holder's
+   * addresses, and is not revoked.
    */
   public boolean isUsable(CertificateNames holder) throws IOException {
     X509Certificate certificate = certificate(holder.file());
@@ -204,7 +214,7 @@ public final class CertificateFolder {
         && missingAddresses(holder.addresses(), addresses(certificate)).isEmpty();
   }
 
-  /** The host names and IP addresses that a certificate is valid for. */
+  /** Returns the host names and IP addresses that a certificate is valid for. */
   public static Set<String> addresses(X509Certificate certificate) {
     Set<String> addresses = new LinkedHashSet<>();
     try {
@@ -251,7 +261,9 @@ public final class CertificateFolder {
     write(CA + REVOKED, lists, false);
   }
 
-  /** Whether the holder has a replaced certificate that is unrevoked and from a trusted CA. */
+  /**
+   * Returns whether the holder has a replaced certificate that is unrevoked and from a trusted CA.
+   */
   public boolean hasValidPredecessor(String name) throws IOException {
     List<X500Principal> trusted =
         authorities().stream().map(X509Certificate::getSubjectX500Principal).toList();
@@ -263,7 +275,7 @@ public final class CertificateFolder {
     return false;
   }
 
-  /** The holder's replaced certificates. */
+  /** Returns the holder's replaced certificates. */
   private List<X509Certificate> predecessors(String name) throws IOException {
     List<CertificateIdentity> holder = CertificateIdentity.of(certificate(name));
     return replaced().stream().filter(old -> CertificateIdentity.of(old).equals(holder)).toList();
@@ -293,9 +305,9 @@ public final class CertificateFolder {
   }
 
   /**
-   * Replaces a file.
+   * Creates or replaces a file atomically.
    *
-   * @param secret whether only its owner may read it
+   * @param secret whether only the file's owner may read it
    */
   public void write(String name, String text, boolean secret) throws IOException {
     Path next = folder.resolve(name + ".next");

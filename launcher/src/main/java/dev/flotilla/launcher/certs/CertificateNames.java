@@ -25,12 +25,16 @@ import java.util.stream.Stream;
  * @param addresses the server's host names and IP addresses, from the cluster file
  */
 public record CertificateNames(String file, CertificateIdentity identity, Set<String> addresses) {
-  /** Added to every server certificate, so that local connections work. */
+  /**
+   * The loopback addresses, which are added to every server certificate so that local connections
+   * work.
+   */
   private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
 
+  /** The roles that can be specified without a {@code /NAME} suffix. */
   private static final Set<Role> NAMED_BY_ROLE = Set.of(Role.BALANCER, Role.ADMIN, Role.BACKUP);
 
-  /** The default holders: every node, every balancer and {@code admin}. */
+  /** Returns the default holders: every node, every balancer and {@code admin}. */
   public static List<CertificateNames> all(ClusterConfig config) {
     List<CertificateNames> all = new ArrayList<>();
     config.nodes().forEach(node -> all.add(of(config, node.name())));
@@ -45,7 +49,9 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   }
 
   /**
-   * @throws CommandFailure when the name is not a valid holder
+   * Resolves a holder name from the command line.
+   *
+   * @throws CommandFailure if the name is not a valid holder
    */
   public static CertificateNames of(ClusterConfig config, String name) {
     Optional<ClusterConfig.Node> node = config.node(name);
@@ -61,7 +67,8 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     }
     int id = ClusterDocument.isName(name) ? ClusterDocument.idOf(name) : 0;
     if (id >= 1 && id <= ClusterDocument.MAX_ID && config.known(id).isEmpty()) {
-      // A node that registers itself. The operator names its host.
+      // The node is not in the cluster file and will register itself, so the operator supplies its
+      // host with --address.
       return new CertificateNames(
           name, CertificateIdentity.node(config.clusterId(), id), new LinkedHashSet<>(LOCAL));
     }
@@ -93,8 +100,9 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   }
 
   /**
-   * A listed balancer's certificate has only its own addresses. Any other may be shared, and has
-   * all.
+   * Returns the addresses for a balancer's certificate. A balancer that is listed by name in the
+   * cluster file gets only its own addresses. Any other balancer certificate may be shared, so it
+   * covers the addresses of all balancers.
    */
   private static Set<String> balancerAddresses(ClusterConfig config, String name) {
     List<ClusterConfig.NamedBalancer> covered =

@@ -20,7 +20,10 @@ import java.util.Optional;
  * token goes to a file that only its owner can read.
  */
 public final class RootToken {
-  /** The group {@code meta}, which keeps the users, may elect its leader after the others. */
+  /**
+   * How long to keep trying to create the token. The metadata group, which stores the users, may
+   * elect its leader later than the other groups.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final long PAUSE_MILLIS = 100;
@@ -28,7 +31,8 @@ public final class RootToken {
   private RootToken() {}
 
   /**
-   * Does nothing if the token file exists, even if access control was disabled later.
+   * Enables access control and writes the token file. Does nothing if the file exists, even if
+   * access control was disabled later.
    *
    * @return a warning if the token could not be created
    */
@@ -56,9 +60,9 @@ public final class RootToken {
   }
 
   /**
-   * Waits for the token that another process creates as soon as the cluster serves.
+   * Waits for the token file, which another process creates as soon as the cluster is available.
    *
-   * @return a warning if it does not come
+   * @return a warning if the file does not appear in time
    */
   public static Optional<String> await(ClusterConfig config, Poller poller)
       throws InterruptedException {
@@ -70,7 +74,8 @@ public final class RootToken {
   private static boolean isMissing(ClusterConfig config) {
     ClusterConfig.Tls tls = config.security().tls();
     return tls != null
-        && config.balancer().access() == null // otherwise users come from that file
+        // If an access file is configured, the users come from that file.
+        && config.balancer().access() == null
         && !Files.exists(tls.directory().resolve(ProcessFile.ROOT_TOKEN));
   }
 

@@ -1,4 +1,7 @@
-/** The built-in certificate authority (CA): issues, renews, lists and revokes certificates. */
+/**
+ * An X.509 certificate authority (CA) built into the command line, which issues, renews, lists and
+ * revokes a cluster's certificates.
+ */
 @NullMarked
 package dev.flotilla.launcher.certs;
 

@@ -16,14 +16,18 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The cluster that {@code cluster.json} describes. A process is signalled only when its command
- * line is that of the node, because process ids are reused.
+ * Injects faults into the nodes of a local cluster that {@code flotilla up} started and described
+ * in {@code cluster.json}. A process is signalled only when its command line is that of the node,
+ * because process ids are reused.
  */
 public final class LocalCluster implements LocalNodes {
   private static final Duration HTTP_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(5);
 
-  /** For a node to stop, and for the supervisor to start one. */
+  /**
+   * How long to wait for a node to stop, and then for the supervisor ({@code flotilla up}) to start
+   * it again.
+   */
   private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(10);
 
   private static final long POLL_MILLIS = 20;
@@ -60,7 +64,7 @@ public final class LocalCluster implements LocalNodes {
     }
   }
 
-  /** The node's process; empty when it does not run. */
+  /** Returns the node's process, or empty if the node is not running. */
   private static Optional<ProcessHandle> process(ProcessFile cluster, ProcessFile.NodeEntry node)
       throws RefusedException {
     if (!cluster.processes()) {
@@ -82,7 +86,9 @@ public final class LocalCluster implements LocalNodes {
     return "%s (pid %d) was %s".formatted(node.name(), node.pid(), done);
   }
 
-  /** Java has no API for SIGSTOP and SIGCONT. */
+  /**
+   * Sends a signal with the {@code kill} command, because Java has no API for SIGSTOP and SIGCONT.
+   */
   private static boolean send(String signal, ProcessHandle process)
       throws IOException, InterruptedException {
     Process kill =
@@ -92,7 +98,10 @@ public final class LocalCluster implements LocalNodes {
     return kill.waitFor(SIGNAL_TIMEOUT) && kill.exitValue() == 0;
   }
 
-  /** Lets the supervisor start the new process, so that it ends with the cluster. */
+  /**
+   * Stops the node and requests the supervisor to start the new process, so that the process
+   * terminates with the cluster.
+   */
   private String restart(ProcessFile cluster, ProcessFile.NodeEntry node)
       throws RefusedException, IOException, InterruptedException {
     Optional<ProcessHandle> old = process(cluster, node);
@@ -124,11 +133,12 @@ public final class LocalCluster implements LocalNodes {
   }
 
   /**
-   * Sends SIGTERM: the node transfers its leaderships, completes requests in flight and flushes.
+   * Sends SIGTERM and waits for the node to exit. The node first transfers its leaderships,
+   * completes requests in flight and flushes.
    */
   private static void end(ProcessFile.NodeEntry node, ProcessHandle process)
       throws RefusedException, IOException, InterruptedException {
-    send("CONT", process); // a paused process does not handle SIGTERM
+    send("CONT", process); // A paused process does not handle SIGTERM.
     process.destroy();
     if (!FlotillaProcess.awaitEnd(process, RESTART_TIMEOUT)) {
       throw new RefusedException(

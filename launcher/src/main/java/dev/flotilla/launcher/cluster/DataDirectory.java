@@ -39,22 +39,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The data directory of {@code flotilla up}: one folder per node, {@code logs}, the cluster file
+ * The data directory of a local cluster, which is managed by the launcher (the {@code flotilla up}
+ * process). The directory contains one subdirectory per node, {@code logs}, the cluster file
  * {@value #CONFIG_NAME} and, while the cluster runs, {@code cluster.json}.
  */
 public final class DataDirectory {
   public static final String CONFIG_NAME = "flotilla.yaml";
 
-  /** The file of {@link DirectoryLock}. */
+  /** The name of the lock file that {@link DirectoryLock} uses. */
   static final String LOCK_NAME = "LOCK";
 
-  /** Lock file for changes to the cluster file, by the launcher or by joining nodes. */
+  /**
+   * The lock file that serializes changes to the cluster file by the launcher and by joining nodes.
+   */
   private static final String CONFIG_LOCK_NAME = CONFIG_NAME + ".lock";
 
-  /** Ends the name of a file that is being written, which a kill may leave behind. */
+  /**
+   * The suffix of a file that is still being written. A killed process may leave such a file
+   * behind.
+   */
   private static final String NEXT = ".next";
 
-  /** Long, because several joining nodes may queue for the lock, each in a cold JVM. */
+  /**
+   * How long to wait for the cluster file's lock. Several joining nodes may queue for the lock,
+   * each in a cold JVM.
+   */
   private static final Duration CONFIG_LOCK_TIMEOUT = Duration.ofMinutes(1);
 
   /** How long to wait for a stopping launcher to release the directory. */
@@ -62,14 +71,14 @@ public final class DataDirectory {
 
   private static final long LOCK_RETRY_MILLIS = 50;
 
-  /** The work folder of a restore. */
+  /** The name of the subdirectory for the temporary files of a restore. */
   private static final String RESTORE_NAME = "restoring";
 
   /**
-   * What a backup asks of the new cluster.
+   * The properties that a new cluster takes from the backup that it is restored from.
    *
-   * @param clusterId empty if the cluster gets a new name
-   * @param keyspaces the names of its groups of the kind {@code mvcc}
+   * @param clusterId the cluster's id, or empty to generate a new one
+   * @param keyspaces the names of the etcd-compatible groups (kind {@code mvcc})
    */
   public record Restoring(String clusterId, List<String> keyspaces) {}
 
@@ -84,10 +93,10 @@ public final class DataDirectory {
   }
 
   /**
-   * Locks the directory against other launchers; creates it when missing. Waits up to the timeout
-   * for one that is stopping.
+   * Locks the directory against other launchers, creating the directory if necessary. Waits up to
+   * the timeout for a launcher that is stopping.
    *
-   * @throws CommandFailure naming the process that holds the lock
+   * @throws CommandFailure if another process still holds the lock; the message names the process
    */
   public DirectoryLock lock(Duration timeout) throws IOException, InterruptedException {
     PrivateDirectory.create(path);
@@ -108,7 +117,10 @@ public final class DataDirectory {
     }
   }
 
-  /** Whether {@code flotilla up} has written this cluster file, so that nodes may enter it. */
+  /**
+   * Returns whether the cluster file was written by {@code flotilla up}, in which case joining
+   * nodes may add themselves to the file.
+   */
   public static boolean maintains(Path file) {
     return file.endsWith(CONFIG_NAME) && Files.exists(file.resolveSibling(CONFIG_LOCK_NAME));
   }
@@ -118,10 +130,11 @@ public final class DataDirectory {
   }
 
   /**
-   * The configuration to run with: the stored one with the requested ports, or a new one for a new
-   * directory. The caller holds the directory's lock.
+   * Writes and returns the configuration to run with: the stored configuration with the requested
+   * ports, or a new configuration for a new directory. The caller must hold the directory's lock.
    *
-   * @throws CommandFailure when the data belongs to a cluster with other groups or members
+   * @param layout the numbers of groups and nodes, and the ports, that the command line requests
+   * @throws CommandFailure if the data belongs to a cluster with other groups or members
    */
   public ClusterConfig prepare(LocalLayout layout, Overrides overrides)
       throws IOException, InterruptedException {
@@ -129,7 +142,8 @@ public final class DataDirectory {
   }
 
   /**
-   * @param secure whether the cluster uses TLS from now on
+   * Like {@link #prepare(LocalLayout, Overrides)}, but also enables TLS for this and all later runs
+   * if {@code secure} is true.
    */
   public ClusterConfig prepare(LocalLayout layout, boolean secure, Overrides overrides)
       throws IOException, InterruptedException {
@@ -150,8 +164,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Writes the file of a cluster that waits for a restore, unless an interrupted one has. Call
-   * {@link #prepare} next.
+   * Marks a restore as pending and writes the new cluster's file, unless an interrupted restore has
+   * already written that file. The caller must call {@link #prepare} next.
    */
   public void prepareRestore(LocalLayout layout, Restoring backup)
       throws IOException, InterruptedException {
@@ -174,7 +188,10 @@ public final class DataDirectory {
     return path.resolve(RESTORE_NAME);
   }
 
-  /** Exists from before the cluster file of a restore is written until all groups serve. */
+  /**
+   * Returns the marker file of a pending restore. The marker is created before the cluster file,
+   * and deleted when all groups are available.
+   */
   public Path restoreMarker() {
     return restoreFolder().resolve("PENDING");
   }
@@ -183,7 +200,10 @@ public final class DataDirectory {
     return Files.exists(restoreMarker());
   }
 
-  /** Releases before 0.5 wrote their default into the file, where it would undo a raised limit. */
+  /**
+   * Removes the default value size limit that releases before 0.5 wrote into the file, because the
+   * setting would override a limit that is raised later.
+   */
   private static ClusterConfig withoutEarlierValueLimit(ClusterConfig stored) {
     boolean isEarlier =
         formats(stored).stream().anyMatch(format -> format > 0)
@@ -193,14 +213,19 @@ public final class DataDirectory {
         : stored;
   }
 
-  /** Only the migration from format 1 founds a group that the file gains. */
+  /**
+   * Adds the etcd group to a cluster whose nodes still have on-disk format 1. Only the migration
+   * from format 1 bootstraps a group that is newly added to the file.
+   */
   private static ClusterConfig withAllGroups(ClusterConfig stored) {
     return formats(stored).contains(NodeIdentityFile.FORMAT_1)
         ? LocalLayout.withEtcdGroup(stored)
         : stored;
   }
 
-  /** The formats of the nodes' folders; see {@link NodeFolder#formatOf}. */
+  /**
+   * Returns the on-disk format versions of the nodes' directories; see {@link NodeFolder#formatOf}.
+   */
   public static Set<Integer> formats(ClusterConfig config) {
     return config.nodes().stream()
         .map(node -> NodeFolder.formatOf(config, node))
@@ -208,11 +233,12 @@ public final class DataDirectory {
   }
 
   /**
-   * An earlier {@code flotilla up} rewrites the file before it looks at the folders. So the file
-   * itself turns it away, once there is no way back.
+   * Serializes the configuration with the nodes' format version. Older releases of {@code flotilla
+   * up} rewrite the file before they check the nodes' directories, so the file itself must make
+   * them fail once a downgrade is impossible.
    */
   private static String text(ClusterConfig config) {
-    // Folders that are new or still to be migrated get the newest format.
+    // Node directories that are new or not yet migrated will get the newest format.
     int format =
         formats(config).stream()
             .filter(found -> found >= Levels.V0_1)
@@ -223,12 +249,18 @@ public final class DataDirectory {
         : ClusterYaml.writeWithFormat(config, format);
   }
 
-  /** Brings the file's {@code format} in line with the nodes' folders, after an upgrade. */
+  /**
+   * Updates the cluster file's {@code format} field to match the nodes' directories after an
+   * upgrade.
+   */
   public void recordFormat() throws IOException, InterruptedException {
     update(Overrides.none(), Optional::orElseThrow);
   }
 
-  /** What {@link #prepare} would return for an empty directory. Writes nothing. */
+  /**
+   * Returns the configuration that {@link #prepare} would create for an empty directory, without
+   * writing anything.
+   */
   public ClusterConfig preview(LocalLayout layout, boolean secure, Overrides overrides) {
     ClusterConfig config = layout.config(newClusterId(), path);
     String text = ClusterYaml.write(secure ? withTls(config) : config);
@@ -252,8 +284,8 @@ public final class DataDirectory {
   }
 
   /**
-   * The stored configuration; empty when there is none. Overrides are not applied: they hold for
-   * one run and must not be written to the file.
+   * Returns the stored configuration, or empty if there is none. Command-line and environment
+   * overrides are not applied, because they apply to one run and must not be written to the file.
    */
   public Optional<ClusterConfig> stored() {
     return Files.exists(configFile())
@@ -261,7 +293,11 @@ public final class DataDirectory {
         : Optional.empty();
   }
 
-  /** See {@link LocalLayout#of}. Also empty for a faulty file, which {@link #prepare} reports. */
+  /**
+   * Returns the stored cluster's group counts, node counts and ports; see {@link LocalLayout#of}.
+   * Returns empty if the cluster file is missing or invalid; {@link #prepare} reports an invalid
+   * file.
+   */
   public Optional<LocalLayout> storedLayout() {
     try {
       return stored().flatMap(LocalLayout::of);
@@ -322,7 +358,10 @@ public final class DataDirectory {
         : "--groups %d --nodes-per-group %d%s".formatted(groups, members, nodesFlag(stored));
   }
 
-  /** The {@code --nodes} flag that describes this cluster; empty when groups share no nodes. */
+  /**
+   * Returns the {@code --nodes} flag that describes this cluster, or an empty string if the groups
+   * share no nodes.
+   */
   private static String nodesFlag(ClusterConfig stored) {
     List<Integer> replicaNodes =
         stored.groups(GroupKind.KV).stream().flatMap(group -> group.nodes().stream()).toList();
@@ -340,7 +379,7 @@ public final class DataDirectory {
     return group.nodes().stream().map(config::nodeName).collect(Collectors.joining(" "));
   }
 
-  /** Refuses a directory that contains files of other programs. */
+  /** Fails if the directory contains files of other programs. */
   private void requireEmpty() throws IOException {
     Optional<String> name = entryOtherThan(List.of());
     if (name.isPresent()) {
@@ -362,7 +401,11 @@ public final class DataDirectory {
     }
   }
 
-  /** Locks, requests, logs and empty disks for nodes do not count. */
+  /**
+   * Returns the name of an unexpected directory entry, if any. Ignores the {@code known} paths,
+   * locks, temporary files, requests to the launcher, logs, and empty node or TLS directories,
+   * which may be mount points.
+   */
   private Optional<String> entryOtherThan(List<Path> known) throws IOException {
     for (Path entry : contents(path)) {
       String name = String.valueOf(entry.getFileName());
@@ -388,7 +431,10 @@ public final class DataDirectory {
     }
   }
 
-  /** A folder may be a disk of its own, which stays, with the files of its file system. */
+  /**
+   * Deletes a file or a directory tree. If the directory is a mount point, the directory and its
+   * file system's own entries, such as {@code lost+found}, remain.
+   */
   private static void delete(Path data) throws IOException {
     if (!Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
       Files.deleteIfExists(data);
@@ -421,8 +467,8 @@ public final class DataDirectory {
   }
 
   /**
-   * Deletes the cluster's data: only what its own cluster file names. The caller holds the
-   * directory's lock.
+   * Deletes the cluster's data, limited to the paths that follow from the cluster file. The caller
+   * must hold the directory's lock.
    *
    * @return whether there was any data
    */
@@ -437,7 +483,10 @@ public final class DataDirectory {
     return true;
   }
 
-  /** The configuration file is last, so that an interrupted deletion can be repeated. */
+  /**
+   * Returns the paths of the cluster's data in deletion order. The cluster file comes last, so that
+   * an interrupted deletion can be repeated.
+   */
   private List<Path> dataOf(ClusterConfig stored) {
     List<Path> data = new ArrayList<>();
     stored.nodes().forEach(node -> data.add(node.directory()));

@@ -13,9 +13,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Puts the failing tasks of a supervisor, which has no port, into the status of its nodes. */
+/**
+ * Reports the failing background tasks of the supervisor (the {@code flotilla up} process) to the
+ * nodes, which include them in their status. The supervisor has no port on which it could be
+ * queried.
+ */
 public final class FailureRelay {
-  /** Less than half the time for which the nodes remember a report. */
+  /**
+   * The interval between reports, which is less than half the time for which the nodes retain a
+   * report.
+   */
   static final Duration EVERY = Duration.ofSeconds(5);
 
   private FailureRelay() {}

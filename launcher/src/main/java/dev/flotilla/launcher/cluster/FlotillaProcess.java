@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds a process by its id and its command line. The id alone is no proof: ids are reused, and a
- * zombie counts as alive but has no command line.
+ * Identifies Flotilla processes by process id and command line. The id alone is not sufficient: ids
+ * are reused, and a zombie counts as alive but has no command line.
  */
 public final class FlotillaProcess {
   static final String MAIN = "dev.flotilla.launcher.Main";
@@ -15,7 +15,10 @@ public final class FlotillaProcess {
 
   private FlotillaProcess() {}
 
-  /** The process, if it runs flotilla with these words among its arguments. */
+  /**
+   * Returns the process with the given id, if it is a Flotilla process whose arguments include all
+   * of {@code words}.
+   */
   public static Optional<ProcessHandle> find(long pid, String... words) {
     return ProcessHandle.of(pid).filter(process -> runs(process, words));
   }
@@ -25,7 +28,7 @@ public final class FlotillaProcess {
     return arguments.contains(MAIN) && arguments.containsAll(List.of(words));
   }
 
-  /** Returns whether the process ended in time. */
+  /** Waits for the process to exit, and returns whether it did so within the timeout. */
   public static boolean awaitEnd(ProcessHandle process, Duration timeout)
       throws InterruptedException {
     return Poller.SYSTEM.until(() -> !runs(process), timeout, POLL_MILLIS);

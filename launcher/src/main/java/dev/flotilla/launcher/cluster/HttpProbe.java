@@ -5,14 +5,15 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 
-/** Asks the health probes at a {@code host:port}. They need no TLS, even at a port that has it. */
+/**
+ * Queries the HTTP health endpoints of the server at a {@code host:port}. These endpoints accept
+ * plain HTTP, even on a TLS port.
+ */
 public final class HttpProbe {
   private static final int TIMEOUT_MILLIS = 2_000;
   private static final int MAX_BODY_BYTES = 256;
 
-  /**
-   * @param status 0 = no answer
-   */
+  /** The result of a probe. The status is 0 if there was no response. */
   private record Result(int status, String body) {}
 
   private HttpProbe() {}
@@ -25,7 +26,10 @@ public final class HttpProbe {
     return get(address, "/livez").body.contains("\"live\":true");
   }
 
-  /** False for a balancer that is dead or cut off. One that is too old for this probe passes. */
+  /**
+   * Returns whether a balancer is running and not partitioned from the cluster. Also returns true
+   * for a balancer whose release lacks this endpoint.
+   */
   public static boolean reachesCluster(String address) {
     Result result = get(address, "/reachz");
     return result.status != 0

@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Requests of other processes to the {@link Supervisor} of a data directory. Each is an empty file,
- * so only users who may write the directory can make one.
+ * A directory through which other processes send requests to the {@link Supervisor} in the launcher
+ * (the {@code flotilla up} process). Each request is an empty file, so only users with write access
+ * to the data directory can send requests.
  */
 public final class Inbox {
   static final String NAME = "inbox";
@@ -28,21 +29,27 @@ public final class Inbox {
   private final Path folder;
 
   /**
-   * @param name of a node or balancer
-   * @param pid its process, which the supervisor is to adopt; 0 = the supervisor is to start one
+   * A request to adopt or start the process of a node or balancer.
+   *
+   * @param pid the id of the process to adopt, or 0 to start a new process
+   * @param name the name of the node or balancer
    */
   public record Request(long pid, String name) {}
 
-  /** Each launcher has its own folder, so that it never reads requests to an earlier one. */
+  /**
+   * Creates the inbox of the given launcher. Each launcher has a separate directory, so that it
+   * never reads requests that were sent to an earlier launcher.
+   */
   public Inbox(Path dataDirectory, long launcherPid) {
     this.folder = dataDirectory.resolve(NAME).resolve(Long.toString(launcherPid));
   }
 
   /**
-   * Makes this process, which was started by hand, stop when the directory's launcher ends, however
-   * that ends.
+   * Arranges for this manually started process to stop when the data directory's launcher exits for
+   * any reason.
    *
-   * @return the launcher's inbox; empty when none runs, and this process is on its own
+   * @return the launcher's inbox, or empty if no launcher is running and this process is
+   *     unsupervised
    */
   public static Optional<Inbox> attach(Path dataDirectory, StopSignals signals) throws IOException {
     Optional<ProcessHandle> launcher =
@@ -54,8 +61,9 @@ public final class Inbox {
   }
 
   /**
-   * Polls, because Java is not notified when a process other than its child ends. {@link
-   * ProcessHandle#onExit} polls too, but up to five seconds apart, and counts a zombie as alive.
+   * Requests a stop when the launcher exits. Polls, because Java is notified only of the exit of
+   * child processes. {@link ProcessHandle#onExit} polls too, but up to five seconds apart, and
+   * counts a zombie as alive.
    */
   private static void watch(ProcessHandle launcher, StopSignals signals) {
     PeriodicTask task = Tasks.PROCESS.named("launcher-watch");
@@ -69,7 +77,7 @@ public final class Inbox {
         });
   }
 
-  /** Tells the supervisor that this process now serves under the name. */
+  /** Notifies the supervisor that this process runs the named node or balancer. */
   public void announce(String name) {
     try {
       add(new Request(ProcessHandle.current().pid(), name));

@@ -19,14 +19,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A node that joins an existing cluster, or some of its groups.
+ * The command-line description of a node that joins an existing cluster, or some of the cluster's
+ * groups.
  *
- * @param groups names of the groups to join
- * @param grpc empty = the next free port of this machine
- * @param http empty = the next free port of this machine, or the usual distance from the gRPC port
- *     if that is on another host than the first node's
- * @param listen the host to bind; empty = that of each address
- * @param zone empty = none is named
+ * @param groups the names of the groups to join
+ * @param grpc the gRPC address, or empty to use the next free port on this machine
+ * @param http the HTTP address, or empty to use the next free port on this machine; if the gRPC
+ *     address is on a different host than the cluster's first node, the default is at the standard
+ *     offset from the gRPC port
+ * @param listen the host to bind to, or empty to bind to the host of each address
+ * @param zone the node's failure zone, or empty if none was specified
  */
 public record JoiningNode(
     String name,
@@ -44,16 +46,16 @@ public record JoiningNode(
     }
   }
 
-  /** Whether the operator has said anything that only makes sense for a node which joins. */
+  /** Returns whether any option was given that applies only to a joining node. */
   public boolean isDescribed() {
     return !groups.isEmpty() || grpc.isPresent() || http.isPresent() || !zone.isEmpty();
   }
 
   /**
-   * Adds the node to the directory's cluster file, unless it is there, so that the next start of
-   * the cluster starts it too.
+   * Adds the node to the data directory's cluster file if it is absent, so that the node is started
+   * with the cluster from then on.
    *
-   * @return the configuration with the node
+   * @return the configuration including the node
    */
   public ClusterConfig enter(DataDirectory directory, Overrides overrides)
       throws IOException, InterruptedException {
@@ -65,12 +67,18 @@ public record JoiningNode(
         });
   }
 
-  /** Adds the node, or its groups, in memory only, for a cluster file that the user maintains. */
+  /**
+   * Returns the configuration with the node and its groups added. Writes nothing, as is required
+   * for a cluster file that the user maintains.
+   */
   public ClusterConfig joined(ClusterConfig config) {
     return config.with(joined(config, config.node(name).orElseGet(() -> created(config))));
   }
 
-  /** The node as it has registered itself at an earlier start; empty if it has not. */
+  /**
+   * Returns the node's registration from an earlier run, as cached in the node's directory, or
+   * empty if the node has never registered.
+   */
   public Optional<NodeSpec> registered(ClusterConfig config) {
     return ClusterDocument.isName(name)
         ? LayoutFile.read(config.directory().resolve(name)).stream()
@@ -131,7 +139,10 @@ public record JoiningNode(
         id, name, endpoint(grpcAddress), endpoint(httpAddress), config.directory().resolve(name));
   }
 
-  /** Free ports are a default only where all nodes share this machine. */
+  /**
+   * Returns the first node's address, which must be a loopback address. Ports are chosen
+   * automatically only if all nodes run on this machine.
+   */
   private HostPort requireLocal(Endpoint first) {
     if (!first.advertise().isLoopback()) {
       throw CommandFailure.usage(

@@ -20,7 +20,10 @@ import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All nodes and the balancer in this JVM, sharing event loops and the state engines' memory. */
+/**
+ * A local cluster whose nodes and balancer all run in this JVM, sharing event loops and RocksDB's
+ * memory budget.
+ */
 public final class JvmCluster {
   private static final Logger LOG = LoggerFactory.getLogger(JvmCluster.class);
 
@@ -43,10 +46,10 @@ public final class JvmCluster {
   }
 
   /**
-   * Starts the nodes and the balancer in parallel. When one fails to start, stops the others.
+   * Starts the nodes and the balancer in parallel. If any of them fails to start, stops the others.
    *
-   * @param chaos whether nodes can be cut off from each other
-   * @param operator optional features of the dashboard
+   * @param chaos whether network partitions can be injected between the nodes
+   * @param operator the optional operator features of the balancer's dashboard
    */
   public static JvmCluster start(
       ClusterConfig config, boolean chaos, BalancerInstance.Operator operator, FatalHandler fatal)
@@ -56,7 +59,7 @@ public final class JvmCluster {
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
     List<Future<?>> starts = new ArrayList<>();
     Future<BalancerInstance> balancer;
-    // Platform threads, because RocksDB's native calls would pin virtual ones.
+    // Use platform threads, because RocksDB's native calls would pin virtual threads.
     try (ExecutorService starters =
         Executors.newFixedThreadPool(
             Runtime.getRuntime().availableProcessors() + 1,
@@ -86,7 +89,7 @@ public final class JvmCluster {
     }
   }
 
-  /** The result of a finished start, or what it threw. */
+  /** Returns the result of a completed start task, or rethrows the task's exception. */
   private static <T> T result(Future<T> start) throws IOException {
     if (start.state() == Future.State.SUCCESS) {
       return start.resultNow();
@@ -99,7 +102,10 @@ public final class JvmCluster {
     }
   }
 
-  /** Stops a node that the cluster has dismissed, if there is one, and returns the reason. */
+  /**
+   * Stops one node that the cluster has removed or rejected, if there is such a node, and returns
+   * the reason.
+   */
   Optional<String> stopDismissed() {
     for (Map.Entry<String, NodeInstance> node : nodes.entrySet()) {
       if (node.getValue().dismissed().isDone()) {
@@ -111,7 +117,7 @@ public final class JvmCluster {
     return Optional.empty();
   }
 
-  /** Whether the node or the balancer of this name runs here. */
+  /** Returns whether the named node or balancer runs in this JVM. */
   boolean hosts(String name) {
     return name.equals(Supervisor.BALANCER) || nodes.containsKey(name);
   }
@@ -119,7 +125,7 @@ public final class JvmCluster {
   /**
    * Stops the balancer, then the nodes in {@link StopOrder}.
    *
-   * @return whether everything stopped cleanly within the budget
+   * @return whether everything stopped cleanly within the timeout
    */
   public boolean stop(Duration budget) {
     balancer.close();
@@ -129,9 +135,9 @@ public final class JvmCluster {
             budget,
             (name, share) -> !nodes.containsKey(name) || end(nodes.get(name), share.toMillis()));
     if (orderly) {
-      // Only after a clean stop: otherwise nodes may still be using the shared resources.
+      // After an unclean stop, nodes may still be using the shared resources.
       shared.close();
-      nodes.clear(); // frees their large caches
+      nodes.clear(); // Frees the nodes' large caches.
     }
     return orderly;
   }

@@ -13,7 +13,7 @@ public final class Poller {
   private final LongSupplier nanoTime;
   private final Sleeper sleeper;
 
-  /** {@link Thread#sleep(long)}, or a test's replacement. */
+  /** An abstraction of {@link Thread#sleep(long)} that tests can replace. */
   @FunctionalInterface
   public interface Sleeper {
     void sleep(long millis) throws InterruptedException;
@@ -25,15 +25,17 @@ public final class Poller {
   }
 
   /**
-   * @param everyMillis the pause between two polls
-   * @return whether the condition became true in time
+   * Polls until the condition is true or the timeout expires, and returns whether the condition
+   * became true.
    */
   public boolean until(BooleanSupplier done, Duration atMost, long everyMillis)
       throws InterruptedException {
     return poll(done::getAsBoolean, Boolean::booleanValue, atMost, everyMillis);
   }
 
-  /** Returns the first accepted value, or the last value on timeout. */
+  /**
+   * Polls until a value is accepted and returns that value, or returns the last value on timeout.
+   */
   public <T> T poll(Supplier<T> read, Predicate<T> accept, Duration atMost, long everyMillis)
       throws InterruptedException {
     long startNanos = nanoTime();

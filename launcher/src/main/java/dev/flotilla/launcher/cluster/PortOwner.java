@@ -10,19 +10,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds the process that listens on a port, on systems with {@code /proc}: the socket's inode in
- * {@code /proc/net/tcp}, then the process with a descriptor for it. Only root sees the processes of
- * other users.
+ * Finds the process that listens on a port, on systems with {@code /proc}. Looks up the socket's
+ * inode in {@code /proc/net/tcp}, and then the process with a file descriptor for that inode. Only
+ * root sees the processes of other users.
  */
 final class PortOwner {
   private static final String LISTEN = "0A";
 
   private PortOwner() {}
 
-  /** As in {@code pid 7 (java)}; empty when the owner is unknown. */
+  /**
+   * Returns a description of the listening process, such as {@code pid 7 (java)}, or empty if the
+   * process is unknown.
+   */
   static Optional<String> of(int port) {
     String suffix = String.format(Locale.ROOT, ":%04X", port);
-    // sl local_address rem_address st tx:rx tr:tm->when retrnsmt uid timeout inode
+    // The columns are: sl local_address rem_address st tx:rx tr:tm->when retrnsmt uid timeout inode
     List<String> sockets =
         Stream.concat(lines("/proc/net/tcp"), lines("/proc/net/tcp6"))
             .map(line -> line.strip().split("\\s+"))
@@ -40,7 +43,10 @@ final class PortOwner {
     return lines("/proc/" + pid + "/comm").findFirst().map(name -> " (" + name + ")").orElse("");
   }
 
-  /** None for another user's process, or one that just ended. */
+  /**
+   * Returns the link targets of a process's file descriptors. The result is empty if the process
+   * belongs to another user or has just exited.
+   */
   private static Stream<String> openFiles(long pid) {
     return Stream.ofNullable(new File("/proc/" + pid + "/fd").listFiles())
         .flatMap(Stream::of)

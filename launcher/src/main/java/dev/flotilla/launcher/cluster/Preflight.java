@@ -20,9 +20,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Checks that run before a start, so that it does not fail halfway. */
+/**
+ * Checks addresses, ports and disk space before servers start, so that startup does not fail
+ * halfway.
+ */
 public final class Preflight {
-  /** With less free space, the logs and RocksDB would soon fill the disk. */
+  /**
+   * The free disk space required to start. With less, the logs and RocksDB would soon fill the
+   * disk.
+   */
   static final long MIN_FREE_BYTES = 256L << 20;
 
   private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(30);
@@ -30,7 +36,7 @@ public final class Preflight {
 
   private Preflight() {}
 
-  /** All listen addresses except those for etcd's and Redis's clients, keyed by purpose. */
+  /** Returns all listen addresses except those of the etcd and Redis APIs, keyed by purpose. */
   static Map<String, HostPort> addresses(ClusterConfig config) {
     Map<String, HostPort> all = new LinkedHashMap<>();
     all.put("balancer http", config.balancer().listen());
@@ -41,7 +47,7 @@ public final class Preflight {
     return all;
   }
 
-  /** All listen addresses, keyed by purpose. */
+  /** Returns all listen addresses, keyed by purpose. */
   public static Map<String, HostPort> allAddresses(ClusterConfig config) {
     Map<String, HostPort> all = addresses(config);
     config.etcdPorts().forEach((key, port) -> all.put(key, port.etcd().listen()));
@@ -49,7 +55,10 @@ public final class Preflight {
     return all;
   }
 
-  /** Checks the addresses of all processes. */
+  /**
+   * Requires TLS or {@code --insecure} if any process of the cluster listens on a non-loopback
+   * address.
+   */
   public static void requireProtected(ClusterConfig config) {
     requireProtected(config, allAddresses(config));
   }
@@ -57,8 +66,8 @@ public final class Preflight {
   /**
    * Requires TLS or {@code --insecure} for every non-loopback address.
    *
-   * @param wanted listen addresses, keyed by purpose
-   * @throws CommandFailure naming the first unprotected address
+   * @param wanted the listen addresses, keyed by purpose
+   * @throws CommandFailure if an address is unprotected; the message names the first such address
    */
   public static void requireProtected(ClusterConfig config, Map<String, HostPort> wanted) {
     if (config.security().tls() != null || config.security().insecure()) {
@@ -75,9 +84,10 @@ public final class Preflight {
   }
 
   /**
-   * Checks the addresses that follow from the base port, and leaves out those that are overridden.
+   * Checks that the ports derived from a local cluster's base port are free, skipping overridden
+   * addresses.
    *
-   * @throws CommandFailure naming every port in use and the process that holds it
+   * @throws CommandFailure if ports are in use; the message names each port and its process
    */
   public static void requireFreePorts(LocalLayout layout, Overrides overrides) {
     Map<String, HostPort> wanted = addresses(layout.config("preflight", Path.of("/")));
@@ -94,12 +104,12 @@ public final class Preflight {
             + ").");
   }
 
-  /** Checks the addresses of all nodes and the balancer's HTTP port. */
+  /** Checks that the ports of all nodes and the balancer's HTTP port are free. */
   public static void requireFreePorts(ClusterConfig config, String advice) {
     requireFreePorts(addresses(config), advice);
   }
 
-  /** Checks the addresses of one node or balancer. */
+  /** Checks that the given addresses, keyed by purpose, are local and that their ports are free. */
   public static void requireFreePorts(Map<String, HostPort> wanted, String advice) {
     List<String> conflicts = new ArrayList<>();
     wanted.forEach((use, address) -> {
@@ -121,11 +131,13 @@ public final class Preflight {
   }
 
   /**
-   * Waits until the addresses belong to this machine. At boot a service may start before its
-   * interface is up or its name is known.
+   * Waits until the addresses belong to this machine. At boot, a service may start before the
+   * network interface is up or the host name resolves.
    *
-   * @param warn gets the reason at once, for an operator who has made a typing error
-   * @throws CommandFailure with the exit code 1, after which a service manager starts it again
+   * @param warn receives the reason before the wait starts, in case the operator has mistyped an
+   *     address
+   * @throws CommandFailure on timeout, with exit code 1 so that a service manager restarts the
+   *     process
    */
   public static void awaitAddresses(
       Map<String, HostPort> wanted, Poller poller, Consumer<String> warn)
@@ -164,7 +176,10 @@ public final class Preflight {
                 "Use a local address, or set listen to 0.0.0.0 and advertise to this address."));
   }
 
-  /** Describes the port's owner, as in {@code held by pid 7 (java)}; empty if it is free. */
+  /**
+   * Describes the port's owner, as in {@code held by pid 7 (java)}, or returns empty if the port is
+   * free.
+   */
   public static Optional<String> holder(HostPort address) {
     return canBind(address)
         ? Optional.empty()
@@ -178,7 +193,8 @@ public final class Preflight {
 
   public static boolean canBind(String host, int port) {
     try (ServerSocket socket = new ServerSocket()) {
-      // As the servers do: a port whose old connections are in TIME_WAIT is free.
+      // The servers set this option too, so a port with old connections in TIME_WAIT counts as
+      // free.
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(host, port));
       return true;
@@ -188,7 +204,9 @@ public final class Preflight {
   }
 
   /**
-   * @throws CommandFailure when the directory cannot be written or the disk is nearly full
+   * Checks that the data directory is usable.
+   *
+   * @throws CommandFailure if the directory is not writable or the disk is nearly full
    */
   public static void requireDiskSpace(Path directory) throws IOException {
     if (!Files.isWritable(directory)) {

@@ -21,18 +21,22 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * {@code cluster.json}: the processes and addresses of a running cluster. The file is written under
- * another name and renamed, so readers never see a partial file.
+ * The contents of {@code cluster.json}, in which the launcher (the {@code flotilla up} process)
+ * lists the processes and addresses of a running local cluster. The file is written under another
+ * name and renamed, so readers never see a partial file.
  *
- * @param launcherPid the process that supervises the cluster, or contains it
- * @param processes whether every node is a process of its own
- * @param startedMillis start time in epoch milliseconds
- * @param configuration path of the cluster file
- * @param groups names of the groups that the keys are spread over
- * @param nodeArguments arguments of each node besides the cluster file, as in {@code --set x=y}
- * @param certificates the certificate directory; null = no TLS
- * @param settings see {@code Overrides.ofNodes}; null before release 0.5
- * @param starting whether the launcher has yet to call the cluster ready; null before release 0.5
+ * @param launcherPid the id of the process that supervises or hosts the cluster
+ * @param processes whether every node runs in a separate process
+ * @param startedMillis the start time in epoch milliseconds
+ * @param configuration the path of the cluster file
+ * @param groups the names of the groups that the keys are sharded across
+ * @param nodeArguments the arguments of each node besides the cluster file, such as {@code --set
+ *     x=y}
+ * @param certificates the certificate directory, or null without TLS
+ * @param settings the configuration overrides of this run that other processes need to connect to
+ *     the nodes; null in files from before release 0.5
+ * @param starting whether the launcher has yet to declare the cluster ready; null in files from
+ *     before release 0.5
  */
 public record ProcessFile(
     String cluster,
@@ -56,14 +60,19 @@ public record ProcessFile(
 
   public static final String NAME = "cluster.json";
 
-  /** Name of the root token's file in the certificate directory. */
+  /**
+   * The name of the file in the certificate directory that holds the token of the user {@code
+   * root}.
+   */
   public static final String ROOT_TOKEN = "root.token";
 
   /**
-   * @param group names of the node's groups, comma-separated
-   * @param pid 0 while the process is down
-   * @param grpc host:port
-   * @param http host:port
+   * The process and addresses of a node.
+   *
+   * @param group the names of the node's groups, comma-separated
+   * @param pid the process id, or 0 while the process is down
+   * @param grpc the gRPC address as host:port
+   * @param http the HTTP address as host:port
    */
   public record NodeEntry(
       int id, String name, String group, long pid, String grpc, String http, String directory) {
@@ -73,13 +82,15 @@ public record ProcessFile(
   }
 
   /**
-   * @param pid 0 while the process is down
-   * @param http host:port
-   * @param etcd host:port of the etcd API; null = none
-   * @param etcdProblem why the etcd port could not be opened; null = no problem
-   * @param redis host:port for Redis's clients; null = none
-   * @param redisProblem why that port could not be opened; null = no problem
-   * @param redisStale host:port for Redis's clients that accept stale reads; null = none
+   * The process and addresses of the balancer. Addresses have the form host:port.
+   *
+   * @param pid the process id, or 0 while the process is down
+   * @param etcd the address of the etcd API, or null if there is none
+   * @param etcdProblem why the etcd port could not be opened, or null if there was no error
+   * @param redis the address of the Redis API, or null if there is none
+   * @param redisProblem why the Redis port could not be opened, or null if there was no error
+   * @param redisStale the address for Redis clients that accept stale reads, or null if there is
+   *     none
    */
   public record BalancerEntry(
       long pid,
@@ -94,7 +105,10 @@ public record ProcessFile(
     }
   }
 
-  /** Why the ports for etcd's and Redis's clients could not be opened; null = no problem. */
+  /**
+   * The reasons why the etcd and Redis ports could not be opened. A component is null if there was
+   * no error.
+   */
   public record PortProblems(@Nullable String etcd, @Nullable String redis) {
     public static final PortProblems NONE = new PortProblems(null, null);
   }
@@ -109,8 +123,9 @@ public record ProcessFile(
   /**
    * Describes the cluster that this process launched.
    *
-   * @param pids by the name of a node or of the balancer
-   * @param childArguments null when the nodes share this process
+   * @param pids maps the name of a node or of the balancer to its process id
+   * @param childArguments the arguments of the child processes, or null if the nodes run in this
+   *     process
    */
   static ProcessFile of(
       ClusterConfig config,
@@ -164,7 +179,10 @@ public record ProcessFile(
     return !Boolean.TRUE.equals(starting);
   }
 
-  /** Empty when the launcher has ended, because overrides hold for one run. */
+  /**
+   * Returns the launcher's configuration overrides, or an empty map if the launcher has exited,
+   * because overrides apply to only one run.
+   */
   public Map<String, String> settingsInForce() {
     return settings != null && ProcessHandle.of(launcherPid).isPresent() ? settings : Map.of();
   }
@@ -173,18 +191,18 @@ public record ProcessFile(
     return nodes.stream().filter(node -> node.name.equals(name)).findFirst();
   }
 
-  /** The URL of one of the cluster's HTTP ports, given as host:port. */
+  /** Returns the URL of one of the cluster's HTTP ports, given as host:port. */
   public String url(String address) {
     return (certificates == null ? "http://" : "https://") + address;
   }
 
-  /** The admin client certificate; empty without TLS. */
+  /** Returns the files of the admin client certificate, or empty without TLS. */
   public Optional<CertificateFiles> adminFiles() {
     return Optional.ofNullable(certificates)
         .map(folder -> ClusterConfig.Tls.in(Path.of(folder)).files(ProcessCredentials.ADMIN));
   }
 
-  /** The file with the token of the user {@code root}; empty if there is none. */
+  /** Returns the file with the token of the user {@code root}, or empty if there is none. */
   public Optional<Path> rootToken() {
     return Optional.ofNullable(certificates)
         .map(folder -> Path.of(folder).resolve(ROOT_TOKEN))
@@ -196,7 +214,10 @@ public record ProcessFile(
     DataDirectory.replace(dataDirectory.resolve(NAME), text + "\n");
   }
 
-  /** Reads the file; empty when there is none. A killed cluster leaves its file behind. */
+  /**
+   * Reads the file, or returns empty if it does not exist. The file may be stale, because a killed
+   * cluster leaves it behind.
+   */
   public static Optional<ProcessFile> read(Path dataDirectory) {
     Path file = dataDirectory.resolve(NAME);
     try {

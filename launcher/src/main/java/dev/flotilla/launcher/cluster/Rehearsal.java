@@ -15,16 +15,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The training run for the JVM's AOT cache (the "start cache"). Sends mixed load to a cluster whose
- * JVMs record loaded classes and hot methods. Later starts compile these methods first.
+ * The training run for the JVM's AOT cache. Sends a mixed load to a cluster whose JVMs record
+ * loaded classes and hot methods. Later starts compile these methods first.
  */
 public final class Rehearsal {
-  /** Long, because each JVM writes its recording on exit. */
+  /**
+   * The shutdown timeout after a training run, which is long because each JVM writes its recording
+   * on exit.
+   */
   public static final Duration STOP_BUDGET = Duration.ofMinutes(2);
 
   private static final int CONNECTIONS = 32;
 
-  /** A method becomes hot after 5,000 calls. Each round sends six requests. */
+  /**
+   * The number of rounds of six requests each, which exceeds the 5,000 calls after which a method
+   * becomes hot.
+   */
   private static final int ROUNDS = 8_000;
 
   private static final Duration MAX_TIME = Duration.ofMinutes(2);
@@ -36,15 +42,17 @@ public final class Rehearsal {
   private final AtomicInteger nextRound = new AtomicInteger();
 
   /**
-   * @param balancer base URL, as in http://127.0.0.1:8080
-   * @param etcd base URL of the etcd API; null = none
+   * Creates a training run against a running cluster.
+   *
+   * @param balancer the balancer's base URL, such as {@code http://127.0.0.1:8080}
+   * @param etcd the base URL of the etcd API, or null if there is none
    */
   public Rehearsal(String balancer, @Nullable String etcd) {
     this.balancer = balancer;
     this.etcd = etcd;
   }
 
-  /** Whether this process was started only for the training run. */
+  /** Returns whether this process was started only for the training run. */
   public static boolean isWanted() {
     return System.getenv("FLOTILLA_REHEARSAL") != null;
   }
@@ -118,7 +126,7 @@ public final class Rehearsal {
       InputStream answer =
           call.getResponseCode() < 400 ? call.getInputStream() : call.getErrorStream();
       if (answer != null) {
-        answer.readAllBytes(); // so that the connection can be used again
+        answer.readAllBytes(); // Drains the body so that the connection can be reused.
       }
     } catch (IOException e) {
       // A failed request only makes the cache slightly less complete.

@@ -10,22 +10,27 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The process that runs a data directory's cluster, verified before it is signalled: it holds the
- * directory's lock, {@code cluster.json} names it, and its command line is flotilla's. The file
- * alone is no proof, because it survives a crash and process ids are reused.
+ * The {@code flotilla up} process that runs a data directory's cluster. The process is verified
+ * before it is signalled: it must hold the directory's lock, be listed in {@code cluster.json}, and
+ * have a Flotilla command line. The file alone is not sufficient, because it survives a crash and
+ * process ids are reused.
  */
 public record RunningLauncher(
     Path directory, ProcessFile file, ProcessHandle process, Locks locks) {
   @FunctionalInterface
   public interface Locks {
-    /** The holder's process id from the lock file; empty when the lock is free. */
+    /**
+     * Returns the id of the process that holds the directory's lock, or empty if the lock is free.
+     */
     Optional<String> holderOf(Path directory) throws IOException;
   }
 
   /**
+   * Finds the launcher of a data directory.
+   *
    * @param locks {@link #lockHolder}, or a fake in tests
-   * @return empty when nothing runs from the directory
-   * @throws CommandFailure when the lock's holder cannot be verified to be the cluster
+   * @return the launcher, or empty if no process is using the directory
+   * @throws CommandFailure if the lock's holder cannot be verified to be the launcher
    */
   public static Optional<RunningLauncher> find(Path directory, Locks locks) throws IOException {
     Optional<String> holder = locks.holderOf(directory);
@@ -54,8 +59,9 @@ public record RunningLauncher(
   }
 
   /**
-   * Tries to take the lock, because an ended process leaves its lock file behind. Releases a free
-   * lock at once.
+   * Returns the id of the process that holds the directory's lock, or empty if the lock is free.
+   * Tests the lock by acquiring and immediately releasing it, because the lock file outlives its
+   * process.
    */
   public static Optional<String> lockHolder(Path directory) throws IOException {
     if (!Files.exists(directory.resolve(DataDirectory.LOCK_NAME))) {
@@ -68,7 +74,10 @@ public record RunningLauncher(
     }
   }
 
-  /** Where command lines are not visible, holding the lock is sufficient. */
+  /**
+   * Returns whether the arguments are those of a Flotilla process. Also returns true if the system
+   * hides command lines, in which case holding the lock is sufficient evidence.
+   */
   static boolean isFlotilla(Optional<String[]> arguments) {
     return arguments.isEmpty()
         || arguments.get().length == 0
@@ -79,7 +88,10 @@ public record RunningLauncher(
     return process.pid();
   }
 
-  /** Whether the process has ended. A zombie counts as alive, but has released its lock. */
+  /**
+   * Returns whether the process has exited. Also checks the lock, because a zombie counts as alive
+   * but has released its lock.
+   */
   public boolean hasEnded() {
     if (!process.isAlive()) {
       return true;

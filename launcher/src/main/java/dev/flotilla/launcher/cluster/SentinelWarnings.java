@@ -14,15 +14,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds advertised addresses that Sentinel clients cannot fail over to. They are not errors or
- * findings, because a proxy or a container's published port can make such an address right.
+ * Warns about advertised balancer addresses that Redis Sentinel clients cannot fail over to. These
+ * addresses do not count as errors or health problems, because a proxy or a container's published
+ * port can make them correct.
  */
 public final class SentinelWarnings {
-  /** Names are not resolved, because Debian maps a machine's own name to 127.0.1.1. */
+  /**
+   * Matches loopback hosts textually. Names are not resolved, because Debian maps a machine's own
+   * name to 127.0.1.1.
+   */
   private static final Pattern LOOPBACK =
       Pattern.compile("(?i)localhost|127(\\.\\d+){3}|[0:]+:0*1");
 
-  /** The pods behind a Kubernetes Service share its addresses on purpose. */
+  /** Matches the address of a Kubernetes Service, which the Service's pods share intentionally. */
   private static final Pattern SERVICE = Pattern.compile("[^.]+\\.[^.]+\\.svc[.:].*");
 
   private record Advertised(String balancer, HostPort address) {}
@@ -30,8 +34,8 @@ public final class SentinelWarnings {
   private SentinelWarnings() {}
 
   /**
-   * Checks balancers before they start. The file's parser already refuses an address that is listed
-   * twice.
+   * Checks the cluster file's balancers before they start. The file's parser already rejects
+   * duplicate addresses.
    */
   static List<String> ofFile(ClusterConfig config, List<NamedBalancer> balancers) {
     List<Advertised> advertised = new ArrayList<>();
@@ -63,7 +67,10 @@ public final class SentinelWarnings {
     return warnings;
   }
 
-  /** A balancer without a Sentinel port tells clients no address. */
+  /**
+   * Returns the addresses that a balancer advertises through Sentinel, or none if the balancer has
+   * no Sentinel port.
+   */
   private static List<Advertised> advertised(String balancer, String redis, String sentinel) {
     return sentinel.isEmpty()
         ? List.of()

@@ -14,20 +14,24 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds settings that are valid but have no effect. They cause warnings and not errors, because
- * earlier releases started with them.
+ * Finds settings that are valid but have no effect, such as a zone that the planner (which places
+ * replicas on nodes) does not use. Such settings cause warnings rather than errors, because earlier
+ * releases accepted them.
  */
 public final class SettingWarnings {
   private SettingWarnings() {}
 
-  /** The warnings of a command that founds the cluster. */
+  /** Returns the warnings for the whole cluster file, for a command that bootstraps the cluster. */
   public static List<String> ofFile(ClusterConfig config) {
     List<String> warnings = new ArrayList<>(of(config, List.of()));
     warnings.addAll(SentinelWarnings.ofFile(config, FileBalancers.all(config)));
     return warnings;
   }
 
-  /** The warnings of the balancer that the section {@code balancer} describes. */
+  /**
+   * Returns the warnings for the balancer that the cluster file's {@code balancer} section
+   * describes.
+   */
   public static List<String> ofBalancer(ClusterConfig config) {
     List<String> warnings = new ArrayList<>(security(config.security()));
     warnings.addAll(SentinelWarnings.ofFile(config, List.of(config.balancer().addresses())));
@@ -35,7 +39,11 @@ public final class SettingWarnings {
   }
 
   /**
-   * @param local the nodes that the caller starts, whose folders hold what the cluster has recorded
+   * Returns the warnings for starting nodes, including those about file settings that the cluster's
+   * recorded settings override.
+   *
+   * @param local the nodes that the caller starts, whose directories hold a cached copy of the
+   *     recorded settings
    */
   public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> local) {
     Optional<ClusterState> recorded =
@@ -51,7 +59,7 @@ public final class SettingWarnings {
       warnings.addAll(limits(config.tuning().limits(), recorded.get()));
       warnings.addAll(zones(local, current.sites()));
     } else {
-      // A node on another machine may get its zone from --zone.
+      // Skip remote nodes without a zone, because they may get one from --zone.
       warnings.addAll(
           zones(
               config.nodes().stream()

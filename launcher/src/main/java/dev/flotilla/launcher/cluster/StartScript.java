@@ -11,17 +11,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The start script, which sets the JVM options of every process. */
+/**
+ * Starts processes through the {@code flotilla} shell script, which sets the JVM options of every
+ * process.
+ */
 public final class StartScript {
   private StartScript() {}
 
-  /** The script that started this process; null when it was started without the script. */
+  /**
+   * Returns the path of the script that started this process, or null if the process was started
+   * without the script.
+   */
   public static @Nullable String path() {
     return System.getProperty("flotilla.script");
   }
 
   /**
-   * @param requiredBy what needs the script, for the error message
+   * Returns the script's path, or fails if the path is null.
+   *
+   * @param requiredBy the command or option that needs the script, for the error message
    */
   public static String require(@Nullable String path, String requiredBy) {
     if (path == null) {
@@ -47,10 +55,11 @@ public final class StartScript {
   }
 
   /**
-   * Starts a process that survives the end of its terminal: in a session of its own where {@code
-   * setsid} exists, else through {@code nohup}.
+   * Starts a process that outlives its terminal, in a new session if {@code setsid} exists and
+   * through {@code nohup} otherwise.
    *
-   * @param output receives everything the process prints; an existing file is replaced
+   * @param output the file that receives everything the process prints; an existing file is
+   *     replaced
    */
   public static Process startDetached(List<String> command, Path output) throws IOException {
     // Delete instead of truncating: an earlier process may still be writing to the old file.

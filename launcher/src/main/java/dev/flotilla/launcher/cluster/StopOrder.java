@@ -13,25 +13,23 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stops the nodes of a group sequentially, and different groups in parallel. A node in several
- * groups is stopped with the first of them.
+ * Stops the nodes of a group sequentially, and different groups in parallel. A node that belongs to
+ * several groups is stopped with the first of those groups.
  *
  * <p>Each group starts at a different position in its member list. Otherwise a group that consists
- * of the first members of other groups would lose all its members at once.
+ * of the first members of other groups would lose all its members simultaneously.
  */
 final class StopOrder {
   private StopOrder() {}
 
   interface Stop {
-    /**
-     * @return whether the node stopped cleanly within the budget
-     */
+    /** Stops a node, and returns whether it stopped cleanly within the timeout. */
     boolean end(String node, Duration budget) throws InterruptedException;
   }
 
   /**
-   * One sequence of node names per group, and one of the nodes that joined later. Every node is in
-   * exactly one.
+   * Returns one sequence of node names per group, plus a sequence of the nodes that joined later.
+   * Every node is in exactly one sequence.
    */
   static List<List<String>> of(ClusterConfig config) {
     Set<Integer> placed = new HashSet<>();
@@ -53,13 +51,13 @@ final class StopOrder {
   }
 
   /**
-   * Stops all nodes. Each gets an equal share of the time left for its sequence.
+   * Stops all nodes. Each node gets an equal share of the time left for its sequence.
    *
-   * @return whether all stopped cleanly
+   * @return whether all nodes stopped cleanly
    */
   static boolean end(ClusterConfig config, Duration budget, Stop stop) {
     long deadline = System.nanoTime() + budget.toNanos();
-    // Platform threads, because RocksDB's native calls would pin virtual ones.
+    // Use platform threads, because RocksDB's native calls would pin virtual threads.
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().name("stop").factory());
     List<Future<Boolean>> sequences =

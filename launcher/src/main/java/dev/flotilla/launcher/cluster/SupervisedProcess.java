@@ -7,15 +7,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process of a node or balancer.
+ * The process of a node or balancer that the {@link Supervisor} manages.
  *
- * @param child null when it was started by hand, so that its exit code is unknown
+ * @param child the child process, or null if the process was started manually and its exit code is
+ *     therefore unavailable
  */
 record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
 
   /**
-   * Starts a child that ends when this process ends, however it ends: it reads from a pipe whose
-   * other end only this process holds. See {@link dev.flotilla.launcher.terminal.StopSignals}.
+   * Starts a child that exits when this process terminates for any reason. The child detects this
+   * by reading from a pipe whose other end only this process holds. See {@link
+   * dev.flotilla.launcher.terminal.StopSignals}.
    */
   static SupervisedProcess start(List<String> command, ProcessBuilder.Redirect output)
       throws IOException {

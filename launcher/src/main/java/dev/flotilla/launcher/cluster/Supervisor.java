@@ -25,12 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns every process of a local cluster: starts them, adopts those that were started by hand,
- * reports their exits, lists them in {@code cluster.json}, and stops them. A process that ends is
- * restarted only on request, because users kill nodes to observe the cluster.
+ * Supervises the processes of a local cluster in {@code flotilla up}: starts them, adopts those
+ * that were started manually, reports their exits, lists them in {@code cluster.json}, and stops
+ * them. A process that exits is restarted only on request, because users kill nodes to observe how
+ * the cluster reacts.
  */
 public final class Supervisor implements AutoCloseable {
-  /** The reason to stop when no process is left. */
+  /** The stop reason that is reported when all supervised processes have exited. */
   public static final String ALL_ENDED = "every process ended";
 
   /** The balancer's name, in the same namespace as node names. */
@@ -39,7 +40,7 @@ public final class Supervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
   private static final Duration POLL_EVERY = Duration.ofMillis(100);
 
-  /** After Ctrl-C the process ends in less than five seconds, including the JVM's exit. */
+  /** The shutdown timeout, chosen so that the JVM exits within five seconds of Ctrl-C. */
   private static final Duration STOP_BUDGET =
       Rehearsal.isWanted() ? Rehearsal.STOP_BUDGET : Duration.ofSeconds(4);
 
@@ -62,7 +63,7 @@ public final class Supervisor implements AutoCloseable {
   private final PeriodicTask fileWrites = Tasks.PROCESS.named("supervisor-file");
   private final PeriodicTask relay = Tasks.PROCESS.named("supervisor-relay");
 
-  /** Includes the nodes that joined since the start. */
+  /** The cluster configuration, including the nodes that have joined since startup. */
   private ClusterConfig config;
 
   private @Nullable JvmCluster inThisJvm;
@@ -73,11 +74,11 @@ public final class Supervisor implements AutoCloseable {
   private boolean starting = true;
 
   /**
-   * How to start children.
+   * Builds the command lines of the child processes.
    *
    * @param script the start script, which sets the JVM options
-   * @param arguments for each child, as in {@code --set x=y}
-   * @param balancerArguments additional arguments for the balancer; they take precedence
+   * @param arguments the arguments of every child, such as {@code --set x=y}
+   * @param balancerArguments additional arguments for the balancer, which take precedence
    */
   public record Commands(String script, List<String> arguments, List<String> balancerArguments) {
     List<String> of(String name, DataDirectory directory) {
@@ -91,7 +92,10 @@ public final class Supervisor implements AutoCloseable {
   }
 
   /**
-   * @param settings what other commands need to know of this run's overrides
+   * Creates a supervisor without starting any process.
+   *
+   * @param settings this run's configuration overrides, to be published in {@code cluster.json} for
+   *     other commands
    */
   public Supervisor(
       DataDirectory directory,
@@ -118,7 +122,7 @@ public final class Supervisor implements AutoCloseable {
   /** Starts every node and the balancer as a child process. */
   public synchronized void start(Commands children) throws IOException {
     commands = children;
-    ProcessFile.delete(directory.path()); // a child must not take the settings of an earlier run
+    ProcessFile.delete(directory.path()); // A child must not read the settings of an earlier run.
     PrivateDirectory.create(config.logDirectory());
     for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingOf(config)) {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
@@ -204,7 +208,8 @@ public final class Supervisor implements AutoCloseable {
 
   private void serveRequests() throws IOException {
     for (Inbox.Request request : inbox.requests()) {
-      // A request waits until the end of the previous process of that name is reported.
+      // Leave the request queued until the exit of the previous process with that name has been
+      // reported.
       if (!processes.containsKey(request.name())) {
         inbox.remove(request);
         serve(request.name(), request.pid());
@@ -233,7 +238,7 @@ public final class Supervisor implements AutoCloseable {
     return config.node(name).isPresent();
   }
 
-  /** 0 while the node or the balancer is down. */
+  /** Returns the process id of the named node or balancer, or 0 while it is down. */
   private long pidOf(String name) {
     SupervisedProcess process = processes.get(name);
     if (process != null) {
@@ -242,12 +247,15 @@ public final class Supervisor implements AutoCloseable {
     return inThisJvm != null && inThisJvm.hosts(name) ? ProcessHandle.current().pid() : 0;
   }
 
-  /** Whether the end of a child has been reported. A starting cluster then cannot become ready. */
+  /**
+   * Returns whether a child's exit has been reported, in which case a starting cluster cannot
+   * become ready.
+   */
   public synchronized boolean hasChildEnded() {
     return childEnded;
   }
 
-  /** The current content of {@code cluster.json}. */
+  /** Returns the current contents of {@code cluster.json}. */
   public synchronized ProcessFile file() {
     List<String> childArguments = commands == null ? null : commands.arguments();
     CurrentLayout current = CurrentLayout.lastKnown(config);
@@ -262,7 +270,10 @@ public final class Supervisor implements AutoCloseable {
         starting);
   }
 
-  /** Tells {@code flotilla start} that nothing is left to do. */
+  /**
+   * Records in {@code cluster.json} that startup is complete, which {@code flotilla start} waits
+   * for.
+   */
   public synchronized void markReady() {
     starting = false;
     fileIsOutdated = !fileWrites.run(this::writeFile);
@@ -280,10 +291,11 @@ public final class Supervisor implements AutoCloseable {
     requests.run(this::serveRequests);
     List.of(polls, requests, fileWrites, relay).forEach(PeriodicTask::close);
     long startNanos = System.nanoTime();
-    // Joined nodes stop before those in this JVM, which take over their leaderships.
+    // Nodes in other processes stop first, so that the nodes in this JVM can take over their
+    // leaderships.
     boolean orderly = stopProcesses(inThisJvm == null ? STOP_BUDGET : STOP_BUDGET.dividedBy(2));
     if (inThisJvm != null) {
-      // Processes that hang must not use up the time in which these nodes flush.
+      // Hanging processes must not use up the time that the nodes in this JVM need to flush.
       long spentNanos = Math.min(System.nanoTime() - startNanos, STOP_BUDGET.toNanos() / 2);
       orderly &= inThisJvm.stop(STOP_BUDGET.minusNanos(spentNanos));
     }
@@ -310,7 +322,7 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
-  /** Stops the cluster, unless that is done, and deletes {@code cluster.json}. */
+  /** Stops the cluster if it is still running, and deletes {@code cluster.json}. */
   @Override
   public synchronized void close() throws IOException {
     if (!stopped) {

@@ -1,6 +1,7 @@
 /**
- * A whole cluster on this machine: checks before it starts, starting and monitoring it in one JVM
- * or as processes, and {@code cluster.json}.
+ * Process supervision for a local cluster ({@code flotilla up}): preflight checks, starting and
+ * monitoring the cluster in one JVM or as separate processes, and the {@code cluster.json} file
+ * that describes the running cluster.
  */
 @NullMarked
 package dev.flotilla.launcher.cluster;

@@ -66,7 +66,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 
-/** Assembles the commands, and converts exceptions to messages and exit codes. */
+/**
+ * Builds the picocli tree of the {@code flotilla} commands, and converts their exceptions to
+ * messages and exit codes.
+ */
 public final class CommandTree {
   private static final int USAGE_WIDTH = 104;
   private static final String SEE_STATUS = "See flotilla status.";
@@ -103,11 +106,12 @@ public final class CommandTree {
   }
 
   /**
-   * Builds only the subcommand with this name, because building all of them takes longer than
-   * running most commands. For any other word it builds all.
+   * Builds a command line with only the named subcommand, because building all subcommands takes
+   * longer than running most of them. Builds all subcommands if the name is unknown.
    */
   public static CommandLine only(Terminal terminal, String name) {
-    boolean isNamed = NAMES.contains(name) && !name.equals("completion"); // prints all commands
+    // The completion script lists all commands, so it needs the full tree.
+    boolean isNamed = NAMES.contains(name) && !name.equals("completion");
     return of(terminal, isNamed ? List.of(name) : NAMES);
   }
 
@@ -123,7 +127,7 @@ public final class CommandTree {
     root.setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF));
     root.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
     root.setUsageHelpWidth(USAGE_WIDTH);
-    root.setExpandAtFiles(false); // a value may begin with @
+    root.setExpandAtFiles(false); // A value may begin with @.
     root.setCaseInsensitiveEnumValuesAllowed(true);
     root.setExecutionExceptionHandler(
         (exception, commandLine, parsed) -> report(terminal, exception, parsed));
@@ -191,8 +195,8 @@ public final class CommandTree {
   }
 
   /**
-   * Creates mixins, and the lists of arguments that may be repeated. Picocli's own factory first
-   * looks for Groovy in every jar.
+   * Creates mixins, and the lists for repeatable arguments. Replaces picocli's default factory,
+   * which first searches every jar for Groovy.
    */
   private static final CommandLine.IFactory FACTORY =
       new CommandLine.IFactory() {
@@ -228,8 +232,9 @@ public final class CommandTree {
   }
 
   /**
-   * A program that exists only in a source checkout, where the start script runs it. This lists it
-   * in the help of a checkout. An installation hides it, and reports that it is missing.
+   * Returns a placeholder for a program that exists only in a source checkout, where the start
+   * script runs the program directly. In a checkout, the placeholder provides the help entry. In an
+   * installation, the placeholder is hidden and reports that the program is missing.
    */
   private static CommandLine checkoutProgram(String name, String description) {
     Runnable missing =
@@ -241,13 +246,13 @@ public final class CommandTree {
         };
     CommandSpec spec = CommandSpec.wrapWithoutInspection(missing).name(name);
     spec.usageMessage().description(description).hidden(Boolean.getBoolean("flotilla.installed"));
-    // Its arguments are parsed by the program itself.
+    // Accept any arguments, because only the real program can parse them.
     spec.parser().unmatchedArgumentsAllowed(true).unmatchedOptionsArePositionalParams(true);
     return new CommandLine(spec);
   }
 
   private static int report(Terminal terminal, Exception exception, ParseResult parsed) {
-    // An interrupt that ends a read from a socket looks like a broken connection.
+    // An interrupted socket read looks like a broken connection, so check the interrupt flag too.
     if (exception instanceof InterruptedException
         || (Thread.currentThread().isInterrupted() && !terminal.interruptNotice().isEmpty())) {
       terminal.problem(("Interrupted. " + terminal.interruptNotice()).strip());

@@ -12,6 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
+/** Implements {@code flotilla completion}, which prints a tab completion script for bash or zsh. */
 @Command(
     name = "completion",
     description = {"Prints a shell script for tab completion."},

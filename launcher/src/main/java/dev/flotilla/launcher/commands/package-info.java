@@ -1,4 +1,7 @@
-/** The command {@code flotilla} and the tree of its subcommands. */
+/**
+ * Command-line parsing and dispatch with picocli: the {@code flotilla} command and its tree of
+ * subcommands.
+ */
 @NullMarked
 package dev.flotilla.launcher.commands;
 

@@ -20,20 +20,23 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds a live balancer for a command: among those of the cluster file, and then among those
- * registered in {@code meta}.
+ * Finds a live balancer for a command by sending hedged health probes, first to the balancers in
+ * the cluster file and then to those registered in the metadata group.
  */
 final class BalancerFinder {
   private static final Duration META_TIMEOUT = Duration.ofSeconds(3);
 
-  /** Each balancer gets this head start over the next, so a healthy cluster sees a single probe. */
+  /**
+   * The delay before the next balancer is probed as well, so that a healthy cluster receives a
+   * single probe.
+   */
   private static final long HEDGE_MILLIS = 250;
 
   private final Supplier<List<BalancerSummary>> registered;
   private final Predicate<String> reachesCluster;
   private final Predicate<String> answers;
 
-  /** The two predicates probe an HTTP address, and end within a timeout. */
+  /** Creates a finder. Both predicates probe an HTTP address, and must return within a timeout. */
   BalancerFinder(
       Supplier<List<BalancerSummary>> registered,
       Predicate<String> reachesCluster,
@@ -49,10 +52,11 @@ final class BalancerFinder {
   }
 
   /**
-   * Returns a balancer that reaches the cluster, or else one that answers, or else the file's
-   * first, whose failure the command then reports.
+   * Returns a balancer that can reach the cluster. Falls back to a balancer that is merely running,
+   * and finally to the first candidate, so that the command reports the failure to connect.
    *
-   * @param suits selects the balancers that have the port which the command needs
+   * @param ofFile the balancers in the cluster file
+   * @param suits selects the balancers that have the port that the command needs
    */
   Optional<BalancerSummary> find(List<BalancerSummary> ofFile, Predicate<BalancerSummary> suits) {
     List<BalancerSummary> listed = ofFile.stream().filter(suits).toList();
@@ -108,7 +112,7 @@ final class BalancerFinder {
             LocalHost.name().orElse(""), KnownBalancers.read(meta.store(), META_TIMEOUT));
       }
     } catch (ServerException | CommandFailure noAccess) {
-      return List.of(); // a user with only a token cannot ask the nodes
+      return List.of(); // A user who has only a token cannot query the nodes.
     }
   }
 }

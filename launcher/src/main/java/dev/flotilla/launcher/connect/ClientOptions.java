@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Options of commands that talk to a balancer. */
+/**
+ * The options shared by the commands that connect to a balancer, and the factory of those commands'
+ * clients.
+ */
 public final class ClientOptions {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BULK_TIMEOUT = Duration.ofMinutes(1);
@@ -56,7 +59,7 @@ public final class ClientOptions {
 
   @Mixin private OutputOption output = new OutputOption();
 
-  /** The balancer is found once, because that takes probes. */
+  /** The selected balancer, which is cached because selection requires health probes. */
   private @Nullable Balancer found;
 
   public boolean json() {
@@ -70,10 +73,10 @@ public final class ClientOptions {
   }
 
   /**
-   * Connects through the balancer with a token or a user's certificate. Otherwise the balancer only
-   * tells where the nodes are.
+   * Opens a Java client. With a token or a user's certificate, all requests go through the
+   * balancer. Otherwise the client uses the balancer only to discover the nodes.
    *
-   * @throws CommandFailure when there is no cluster
+   * @throws CommandFailure if the cluster cannot be reached
    */
   public FlotillaClient connect() {
     Balancer to = balancer();
@@ -109,14 +112,18 @@ public final class ClientOptions {
     }
   }
 
-  /** Hours of copying should outlast one slow failover, so the default timeout is longer here. */
+  /**
+   * Returns a connection for bulk copies. The default timeout is longer than usual, so that one
+   * slow failover does not abort hours of copying.
+   */
   public StoreConnection bulk(FlotillaClient client) {
     return StoreConnection.of(
         timeout.equals(DEFAULT_TIMEOUT) ? client.withTimeout(BULK_TIMEOUT) : client);
   }
 
   /**
-   * Shows progress on standard error, except with {@code -o json}, where programs read that too.
+   * Returns a progress reporter that writes to standard error. With {@code -o json} it prints
+   * nothing, because programs then parse standard error too.
    */
   public CopyProgress progress(Terminal terminal, String verb) {
     return json()
@@ -124,7 +131,10 @@ public final class ClientOptions {
         : new CopyProgress(verb, System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::problem);
   }
 
-  /** Connects to the balancer for the cluster's level and for watches. */
+  /**
+   * Returns a connection that uses the balancer's low-level exchange protocol, for watches and for
+   * reading the feature level (the cluster-wide format version).
+   */
   public ExchangeConnection exchange() {
     return new ExchangeConnection(
         () -> {
@@ -148,12 +158,14 @@ public final class ClientOptions {
     }
   }
 
-  /** TLS for a gRPC port of the balancer; null = use the system's trust store. */
+  /**
+   * Returns the TLS context for the balancer's gRPC ports, or null to use the system's trust store.
+   */
   public @Nullable SslContext grpcContext() {
     return tls.grpcContext(balancer().certificates());
   }
 
-  /** TLS for the Redis port; null = use the system's trust store. */
+  /** Returns the TLS context for the Redis port, or null to use the system's trust store. */
   public @Nullable SSLContext sslContext() {
     return tls.context(balancer().certificates());
   }
@@ -171,7 +183,9 @@ public final class ClientOptions {
   }
 
   /**
-   * @param all that URL, and those of the other balancers in the cluster file
+   * The balancer to connect to.
+   *
+   * @param all {@code url}, followed by fallback URLs from the cluster file
    * @param certificates the admin certificate; empty without TLS, or if only a URL was given
    */
   private record Balancer(URI url, List<String> all, Optional<CertificateFiles> certificates) {}
@@ -188,7 +202,7 @@ public final class ClientOptions {
     Configured file = configured();
     BalancerSummary live =
         BalancerFinder.of(cluster).find(file.balancers(), _ -> true).orElseThrow();
-    // The balancers before the live one have failed their probes.
+    // Skip the balancers listed before the live one, because their probes did not succeed.
     List<String> all =
         Stream.concat(
                 Stream.of(live), file.balancers().stream().dropWhile(each -> !each.equals(live)))
@@ -200,9 +214,10 @@ public final class ClientOptions {
   }
 
   /**
-   * A port's {@code host:port} at a live balancer; empty if no balancer has that port.
+   * Returns the {@code host:port} of an API on a live balancer, or empty if no balancer offers that
+   * API.
    *
-   * @param port such as {@code BalancerSummary::redis}
+   * @param port extracts the API's address, such as {@code BalancerSummary::redis}
    */
   public Optional<String> addressOf(Function<BalancerSummary, String> port) {
     return BalancerFinder.of(cluster)
@@ -214,8 +229,8 @@ public final class ClientOptions {
       List<BalancerSummary> balancers, String scheme, Optional<CertificateFiles> certificates) {}
 
   /**
-   * Prefers cluster.json, which is faster to parse than the cluster file, and has the ports that
-   * {@code flotilla up} chose.
+   * Returns the locally configured balancers. Prefers {@code cluster.json}, which is faster to
+   * parse than the cluster file and has the ports that {@code flotilla up} chose.
    */
   private Configured configured() {
     Optional<ProcessFile> running =

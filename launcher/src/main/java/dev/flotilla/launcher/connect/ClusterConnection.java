@@ -29,13 +29,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to the nodes of a cluster. The cluster file says where to ask first; groups and nodes
- * are those that the cluster has now.
+ * A command's direct connections to the nodes of a cluster. The cluster file supplies the seed
+ * addresses, from which the current layout (the groups, their members and the slot assignment) is
+ * fetched. Below release 0.2's feature level (the cluster-wide format version), the layout is
+ * static and comes from the file.
  */
 public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After one node has answered with a level below 3, the others get this long. */
+  /**
+   * How much longer to wait for the other nodes after one has reported a feature level below that
+   * of release 0.2.
+   */
   private static final long GRACE_MILLIS = 250;
 
   private final ClusterConfig file;
@@ -50,16 +55,19 @@ public final class ClusterConnection implements AutoCloseable {
   private int refreshes;
 
   /**
-   * @param timeout time limit for one {@link #fetchView}
-   * @param stateHash whether replicas hash their state, which reads all of it
-   * @throws CommandFailure when the cluster uses TLS and the admin certificate is missing
+   * Creates a connection that uses the admin certificate if the cluster has TLS.
+   *
+   * @param timeout the timeout of one {@link #fetchView}
+   * @param stateHash whether replicas report a hash of their state, which requires a full scan
+   * @throws CommandFailure if the cluster uses TLS and the admin certificate is missing
    */
   public ClusterConnection(ClusterConfig config, Duration timeout, boolean stateHash) {
     this(config, timeout, stateHash, ProcessCredentials.ADMIN);
   }
 
   /**
-   * @param certificate whose certificate to use with TLS, as in {@code admin} or {@code n1}
+   * Creates a connection that uses the named certificate, such as {@code admin} or {@code n1}, if
+   * the cluster has TLS.
    */
   public ClusterConnection(
       ClusterConfig config, Duration timeout, boolean stateHash, String certificate) {
@@ -73,7 +81,7 @@ public final class ClusterConnection implements AutoCloseable {
             admin, System::currentTimeMillis, timeout, stateHash, id -> config().nodeName(id));
   }
 
-  /** Starts from a layout that the caller knows, without asking the nodes first. */
+  /** Sets the initial layout, so that it need not be fetched from the nodes first. */
   void startFrom(CurrentLayout known) {
     layout.set(known);
   }
@@ -99,7 +107,11 @@ public final class ClusterConnection implements AutoCloseable {
     return Objects.requireNonNull(layout.get());
   }
 
-  /** Returns the level that the node knows. Below 3, the file's groups are the cluster's. */
+  /**
+   * Fetches a node's layout, and returns the feature level that the node reports. Adopts the layout
+   * unless it is outdated, belongs to another cluster, or has a feature level below that of release
+   * 0.2.
+   */
   private CompletableFuture<Integer> ask(String address) {
     return LayoutRefresh.layoutOf(address, network, timeout)
         .thenApply(answer -> {
@@ -113,7 +125,10 @@ public final class ClusterConnection implements AutoCloseable {
         });
   }
 
-  /** A command that keeps watching asks one node per second, for its next views. */
+  /**
+   * Refreshes the layout asynchronously for later views. Queries at most one node per second,
+   * round-robin.
+   */
   private synchronized void refresh() {
     if (System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
       refreshedNanos = System.nanoTime();
@@ -133,7 +148,8 @@ public final class ClusterConnection implements AutoCloseable {
                 null,
                 0,
                 known.slots().slotCount(group.id()),
-                // The file's layout also lists nodes that only wait to join.
+                // A layout built from the cluster file also lists nodes that are still waiting to
+                // join.
                 known.group(group.id()).stream()
                     .flatMap(view -> view.members().stream())
                     .filter(member -> group.nodes().contains(member.node()))
@@ -162,7 +178,10 @@ public final class ClusterConnection implements AutoCloseable {
     return monitor.fetchView(groups(current), current.config().grpcAddresses().values()).join();
   }
 
-  /** The status of the node at a gRPC address; empty when it does not answer in time. */
+  /**
+   * Returns the status of the node at a gRPC address, or empty if the node does not respond in
+   * time.
+   */
   public Optional<NodeStatus> status(String address) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
     NodeAnswer answer = admin.status(address, StatusRequest.getDefaultInstance(), deadline).join();
@@ -171,12 +190,15 @@ public final class ClusterConnection implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** The file's settings with the groups and nodes that the cluster has now. */
+  /** Returns the cluster file's settings, combined with the cluster's current groups and nodes. */
   public ClusterConfig config() {
     return layout().config();
   }
 
-  /** The layout as a node has sent it, or as the file has it while none has. */
+  /**
+   * Returns the layout received from a node, or the cluster file's layout if none has been
+   * received.
+   */
   public ClusterLayout layoutMessage() {
     return layout().message();
   }

@@ -30,8 +30,9 @@ public final class ClusterOptions {
   /**
    * Connects to the cluster's nodes.
    *
-   * @param timeout time limit for one {@link ClusterConnection#fetchView}
-   * @throws CommandFailure when no cluster runs from the data directory
+   * @param timeout the timeout of one {@link ClusterConnection#fetchView}
+   * @param stateHash whether replicas report a hash of their state, which requires a full scan
+   * @throws CommandFailure if no cluster is running in the data directory
    */
   public ClusterConnection connect(Duration timeout, boolean stateHash) {
     ClusterConnection connection = new ClusterConnection(cluster.config(), timeout, stateHash);

@@ -22,24 +22,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Finalizes an upgrade over a connection to the nodes, for the command and for {@code up}. */
+/**
+ * Finalizes a rolling upgrade for {@code flotilla upgrade} and {@code flotilla up}. Finalizing
+ * raises the nodes' on-disk format, and then the feature level (the cluster-wide version that
+ * enables new formats) in the metadata group.
+ */
 public final class ClusterUpgrade {
   private static final long CALL_SECONDS = 15;
   private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(15);
   private static final long PAUSE_MILLIS = 100;
 
-  /** Nodes go on listing a balancer that has stopped. */
+  /** How long the nodes continue to list a balancer after it has stopped. */
   public static final Duration BALANCER_MEMORY = Duration.ofNanos(RecentBalancers.MEMORY_NANOS);
 
   private ClusterUpgrade() {}
 
   /**
-   * Raises the cluster to the newest level, and waits for its nodes to learn that.
+   * Raises the cluster to the newest feature level, and waits for the change to reach the nodes.
    *
-   * @param force whether balancers of an earlier release may be connected
-   * @param progress receives a text that names what is waited for
-   * @return false if it had that level before
-   * @throws CommandFailure when the cluster does not have the newest level afterwards
+   * @param force whether to proceed even if balancers of an earlier release are connected
+   * @param progress receives a description of what the method is waiting for
+   * @return false if the cluster was already at the newest level
+   * @throws CommandFailure if the cluster is not at the newest level afterwards
    */
   public static boolean finalizeUpgrade(
       ClusterConnection cluster, boolean force, Consumer<String> progress)
@@ -47,7 +51,8 @@ public final class ClusterUpgrade {
     UpgradeReport report = awaitReport(cluster::fetchView, force, Poller.SYSTEM, progress);
     return switch (attempt(cluster, report, force)) {
       case Finalization.Done done -> {
-        // A node that takes longer has a raised folder, and learns the level from its peers.
+        // A timeout is harmless: a slow node's on-disk format is already raised, and the node
+        // learns the level from its peers.
         Poller.SYSTEM.until(
             () -> new UpgradeReport(cluster.fetchView()).isSettled(), SETTLE_TIMEOUT, PAUSE_MILLIS);
         yield done.changed();
@@ -63,7 +68,10 @@ public final class ClusterUpgrade {
     };
   }
 
-  /** Waits for what passes by itself after a restart: a stopped balancer, and an election. */
+  /**
+   * Returns an upgrade report, after waiting for the transient obstacles that follow a restart to
+   * clear: a stopped balancer that is still listed, and a leader election.
+   */
   static UpgradeReport awaitReport(
       Supplier<ClusterView> views, boolean force, Poller poller, Consumer<String> progress)
       throws InterruptedException {
@@ -125,7 +133,10 @@ public final class ClusterUpgrade {
     }
   }
 
-  /** Without the file's nodes that do not run: they have left, and must get no replicas. */
+  /**
+   * Builds the initial cluster state from the cluster file. Omits nodes that are not running,
+   * because they have left the cluster and must not be assigned replicas.
+   */
   private static Genesis genesis(ClusterConfig config, ClusterView view) {
     Genesis file = FileLayout.genesisOfExisting(config);
     List<NodeSpec> running =

@@ -5,14 +5,20 @@ import java.time.Duration;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
-/** Tells a user who gave a name as Redis's clients know it that its database is missing. */
+/**
+ * Provides a hint for a user who typed a Redis key name without its database prefix. Keys written
+ * through the Redis API are stored under {@code redis/N/}, where N is the database number.
+ */
 public final class DatabaseHint {
   public static final String TEXT = "The keys of Redis's database 0 begin with redis/0/.";
   public static final String NO_KEY = "no key has this prefix. " + TEXT;
 
   private static final String ROOT = "redis/";
 
-  /** The command has its answer already, so a group without a leader must not hold it up. */
+  /**
+   * The timeout of the lookup for a hint. The command already has its result, and must not be
+   * delayed by a leaderless group.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private DatabaseHint() {}
@@ -21,21 +27,27 @@ public final class DatabaseHint {
     return !name.isEmpty() && !name.startsWith(ROOT);
   }
 
-  /** For a key that is absent. Empty if the cluster has no keys of Redis. */
+  /**
+   * Returns the hint for a key that was not found, or empty if the key already has the Redis prefix
+   * or the cluster has no Redis keys.
+   */
   public static Optional<String> ofKey(HttpApi balancer, String key) {
     return lacksDatabase(key) && hasKeys(balancer, ROOT).orElse(false)
         ? Optional.of(TEXT)
         : Optional.empty();
   }
 
-  /** Empty unless it is certain that no key has the prefix. */
+  /**
+   * Returns the hint for a prefix outside {@code redis/}, but only if it is certain that no key
+   * matches.
+   */
   public static Optional<String> ofPrefix(HttpApi balancer, String prefix) {
     return lacksDatabase(prefix) && !hasKeys(balancer, prefix).orElse(true)
         ? Optional.of(NO_KEY)
         : Optional.empty();
   }
 
-  /** Empty if one request does not tell. */
+  /** Returns whether any key has the prefix, or empty if a single request is inconclusive. */
   private static Optional<Boolean> hasKeys(HttpApi balancer, String prefix) {
     JsonNode page;
     try {

@@ -25,8 +25,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests that the public client has no words for, through the balancer. It connects at the
- * first one. Thread-safe.
+ * A connection that uses the balancer's low-level exchange protocol to send requests that the
+ * public client API does not expose. The connection is opened on first use. This class is
+ * thread-safe.
  */
 public final class ExchangeConnection implements StoreConnection, AutoCloseable {
   private record Open(
@@ -42,7 +43,9 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     this.options = new CallOptions(timeout.toNanos(), null);
   }
 
-  /** Completes normally, by the timeout or shortly after. */
+  /**
+   * Sends a request. The future always completes normally, no later than shortly after the timeout.
+   */
   @Override
   public synchronized CompletableFuture<KvAnswer> send(KvRequest request) {
     BalancerService service = service();
@@ -51,13 +54,19 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
         : CompletableFuture.completedFuture(refusal);
   }
 
-  /** The cluster's. If the balancer does not tell it, every request fails with the reason. */
+  /**
+   * Returns the feature level (the cluster-wide version that enables new formats). If the level
+   * could not be fetched, returns the newest level, and every request fails with the cause.
+   */
   public synchronized int level() {
     BalancerService service = service();
     return refusal == null ? service.layout().level() : Levels.NEWEST;
   }
 
-  /** Where a watch of these sharded keys would begin now. */
+  /**
+   * Returns the current position in the change stream of the given keys, from which a watch can
+   * start.
+   */
   public synchronized WatchPosition position(KeyInterval keys) throws IOException {
     BalancerService service = service();
     CompletableFuture<WatchPosition> position = new CompletableFuture<>();
@@ -82,16 +91,18 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   }
 
   /**
-   * Watches the names of sharded keys, and returns what ends the watch.
+   * Watches a key range for changes, which are reported by key name only. Returns an action that
+   * cancels the watch.
    *
-   * @param awaited see {@link KeyWatch#reportAt}
+   * @param awaited a position that is reported to the listener as soon as the watch reaches it; see
+   *     {@link KeyWatch#reportAt}
    */
   public synchronized Runnable watch(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
     return service().watchNames(keys, from, awaited, listener)::close;
   }
 
-  /** Returns whether a watch also reports a change of only a key's expiry. */
+  /** Returns whether a watch also reports changes that affect only a key's expiry. */
   public synchronized boolean watchesExpiry() {
     return service().watchesExpiry();
   }

@@ -35,27 +35,27 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Sends requests to the HTTP API of a balancer or a node. It never repeats a write: the user learns
- * the outcome and decides whether that is safe.
+ * A client for the HTTP API of a balancer or a node. Writes are never retried: the user is shown
+ * the outcome and decides whether a retry is safe.
  *
- * <p>Commands for single keys, scans and batches use it instead of {@link
+ * <p>Commands for single keys, scans and batches use this class instead of {@link
  * dev.flotilla.client.FlotillaClient}, which takes longer to start.
  *
- * <p>It uses {@link HttpURLConnection}, because most commands send one request: {@link
- * java.net.http.HttpClient} takes longer to start than all the rest of such a command.
+ * <p>The class uses {@link HttpURLConnection}, because most commands send one request, and {@link
+ * java.net.http.HttpClient} takes longer to start than the rest of such a command.
  */
 public final class HttpApi {
-  /** Larger than any balancer response. Guards against endless output from a wrong server. */
+  /** A limit above any balancer response, against endless output from a wrong server. */
   private static final int MAX_ANSWER_BYTES = 32 << 20;
 
-  /** Advice after an answer of 401. */
+  /** The advice to print after an HTTP 401 response. */
   public static final String LOG_IN =
       "Put your token into FLOTILLA_TOKEN, or name its file with --token-file.";
 
   public static final byte[] EMPTY_BODY = {};
   private static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
 
-  /** Every answer of a balancer has this header. */
+  /** The header that every balancer response carries. */
   private static final String GROUP = "X-Flotilla-Group";
 
   private static final String KEYS = "/v1/kv";
@@ -71,14 +71,14 @@ public final class HttpApi {
     this(server, timeout, null, null);
   }
 
-  /** A client without a token. */
+  /** Creates a client without a token. */
   public HttpApi(URI server, Duration timeout, @Nullable SSLContext tls) {
     this(server, timeout, tls, null);
   }
 
   /**
-   * @param tls null = the system's certificate authorities are trusted
-   * @param token to log in with; null = none
+   * Creates a client. If {@code tls} is null, the system's certificate authorities are trusted. If
+   * {@code token} is null, no bearer token is sent.
    */
   public HttpApi(URI server, Duration timeout, @Nullable SSLContext tls, @Nullable String token) {
     this.token = token;
@@ -87,17 +87,17 @@ public final class HttpApi {
     this.tls = tls;
   }
 
-  /** The same client, which waits no longer than this. */
+  /** Returns a client for the same server whose timeout is at most {@code limit}. */
   public HttpApi within(Duration limit) {
     return new HttpApi(server, limit.compareTo(timeout) < 0 ? limit : timeout, tls, token);
   }
 
   /**
-   * A response with any status.
+   * A response with any status. The strings are empty if their header is absent.
    *
-   * @param revision of the key after the call; empty when the response has none
-   * @param expiresIn the time that the key has left; empty when the response has none
-   * @param changeRevision of a key that was read; otherwise empty
+   * @param revision the key's revision after the call
+   * @param expiresIn the key's remaining TTL
+   * @param changeRevision for a read, a revision that also covers changes of the key's TTL
    */
   public record Response(
       int status,
@@ -106,7 +106,7 @@ public final class HttpApi {
       String group,
       String expiresIn,
       String changeRevision) {
-    /** The body as JSON; an empty object when it is something else. */
+    /** Returns the body as a JSON object, or an empty object if the body is not one. */
     public ObjectNode document() {
       return Json.parseObject(body).orElseGet(Json.MAPPER::createObjectNode);
     }
@@ -115,26 +115,26 @@ public final class HttpApi {
       return document().path("detail").asString("the answer was HTTP " + status);
     }
 
-    /** Whether a balancer says that the key is absent. Other servers answer 404 too. */
+    /** Returns whether this is a balancer's "key not found", and not some other 404. */
     public boolean isAbsent() {
       return status == 404
           && isProblem()
           && document().path("code").asString("").equals("NOT_FOUND");
     }
 
-    /** Whether a read has found a Redis collection, and tells its revision and expiry. */
+    /** Returns whether a read found a Redis collection, with its revision and expiry. */
     public boolean isCollection() {
       return document().path("code").asString("").equals("WRONG_TYPE") && !revision.isEmpty();
     }
 
-    /** Whether it is an error that a balancer has written. */
+    /** Returns whether this is an error response that a balancer produced. */
     boolean isProblem() {
       return status >= 400 && (!group.isEmpty() || document().has("outcome"));
     }
 
     /**
-     * @param key named in messages; empty when the request has none
-     * @throws CommandFailure unless the request succeeded
+     * Returns this response if it indicates success, and throws a {@link CommandFailure} otherwise.
+     * The key is used in error messages, and is empty if the request has none.
      */
     public Response orFail(String key) {
       if (status / 100 != 2) {
@@ -144,17 +144,15 @@ public final class HttpApi {
     }
   }
 
-  /**
-   * Lets a long command go on at another balancer. Only reads and unsent requests are repeated
-   * there.
-   */
+  /** Enables failover to another balancer. Only reads and unsent requests are retried. */
   HttpApi withFailover(Supplier<URI> findLiveBalancer) {
     failover = findLiveBalancer;
     return this;
   }
 
   /**
-   * The first request follows a search for a live balancer, so its failure starts no second one.
+   * Searches for a live balancer, and returns whether the server changed. Does nothing before the
+   * first response, because the current balancer has only just been selected.
    */
   private boolean failOver() {
     URI failed = server;
@@ -162,7 +160,7 @@ public final class HttpApi {
     return !server.equals(failed);
   }
 
-  /** The path of a key, with parameters as in {@link #query}. */
+  /** Returns the URL path of a key, with parameters as in {@link #query}. */
   public static String keyPath(String key, @Nullable Object... parameters) {
     if (key.isEmpty()) {
       throw CommandFailure.usage("The key is empty.", "");
@@ -171,9 +169,7 @@ public final class HttpApi {
     return "/v1/kv/" + encode(key).replace("+", "%20").replace(".", "%2E") + query(parameters);
   }
 
-  /**
-   * @param parameters alternating names and values; those with a null or empty value are left out
-   */
+  /** Builds a query string from alternating names and values, omitting null or empty values. */
   public static String query(@Nullable Object... parameters) {
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
     for (int i = 0; i < parameters.length; i += 2) {
@@ -185,9 +181,7 @@ public final class HttpApi {
     return query.toString();
   }
 
-  /**
-   * @throws CommandFailure with exit code 3 when the key is absent
-   */
+  /** Reads a key, or throws a {@link CommandFailure} with exit code 3 if it is absent. */
   public Response read(String key) {
     return send("GET", keyPath(key)).orFail(key);
   }
@@ -196,7 +190,7 @@ public final class HttpApi {
     return send("PUT", keyPath(key), Map.of(), value).orFail(key);
   }
 
-  /** The document at a path such as {@code /api/status}. */
+  /** Fetches the JSON document at a path such as {@code /api/status}. */
   public JsonNode get(String path) {
     return Json.parseObject(send("GET", path).orFail("").body())
         .orElseThrow(() ->
@@ -205,10 +199,10 @@ public final class HttpApi {
   }
 
   /**
-   * Reads a response of one document a line.
+   * Fetches a response in JSON Lines format.
    *
-   * @param progress gets each line that has the field {@code progress}
-   * @return the first other line
+   * @param progress receives each line that has the field {@code progress}
+   * @return the first line without that field
    */
   public JsonNode getWithProgress(String path, Consumer<JsonNode> progress) {
     try {
@@ -252,12 +246,13 @@ public final class HttpApi {
   }
 
   /**
-   * @throws CommandFailure when there is no response, or a result that is not a balancer's
+   * Sends a request, and throws a {@link CommandFailure} if there is no response, or if a result
+   * did not come from a balancer.
    */
   public Response send(String method, String path, Map<String, String> headers, byte[] body) {
     Response response = exchange(method, path, headers, body);
     int status = response.status();
-    // 404 and 412 are results too: they have exit codes of their own.
+    // 404 and 412 have dedicated exit codes, so their origin is verified like that of a success.
     if (status == 404 && !response.isProblem()) {
       throw failure("", response);
     }
@@ -267,12 +262,15 @@ public final class HttpApi {
     return response;
   }
 
-  /** Posts to a node, whose answers do not have the header of a balancer's. */
+  /** Posts to a node, skipping the check that the response comes from a balancer. */
   public Response postToNode(String path) {
     return exchange("POST", path, JSON, utf8("{}"));
   }
 
-  /** Balancers of version 0.1 send their header only for single keys and with errors. */
+  /**
+   * Returns whether a response comes from a balancer. Release 0.1 needs extra checks, because it
+   * sends the identifying header only for single keys and errors.
+   */
   private boolean isFromBalancer(String path, Response response) {
     if (!response.group().isEmpty()) {
       return true;
@@ -340,9 +338,11 @@ public final class HttpApi {
   }
 
   /**
+   * Sends a transaction.
+   *
    * @param document the body of {@code POST /v1/kv:txn}
-   * @param id under which it takes effect once, however often it is sent; null = none
-   * @throws CommandFailure also for a response that leaves the outcome open
+   * @param id the idempotency key that makes resending safe, or null if there is none
+   * @throws CommandFailure if the request cannot be sent, or its outcome is unknown
    */
   public Response transaction(String document, @Nullable String id) {
     Map<String, String> headers = new HashMap<>(JSON);
@@ -370,7 +370,7 @@ public final class HttpApi {
         open);
   }
 
-  /** The request may have been sent, and its response is missing. */
+  /** Signals that the request may have been sent, but no response was received. */
   private static final class NoAnswer extends CommandFailure {
     private static final long serialVersionUID = 1;
 
@@ -477,9 +477,7 @@ public final class HttpApi {
     }
   }
 
-  /**
-   * @throws CommandFailure when there is no connection, so that nothing was sent
-   */
+  /** Opens the connection. A {@link CommandFailure} here means that nothing was sent. */
   private void connect(HttpURLConnection connection) {
     int millis = Math.toIntExact(Math.max(1, timeout.toMillis()));
     connection.setConnectTimeout(millis);
@@ -507,9 +505,7 @@ public final class HttpApi {
     }
   }
 
-  /**
-   * @param reads whether the request only reads, so that its effect cannot be unknown
-   */
+  /** Converts an I/O error. Unless the request is a read, its outcome is unknown. */
   private CommandFailure ioFailure(boolean reads, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new NoAnswer(
@@ -527,7 +523,7 @@ public final class HttpApi {
         e);
   }
 
-  /** Converts a problem document to a message and an exit code. */
+  /** Converts an error response to a message and an exit code. */
   private static CommandFailure failure(String key, Response response) {
     int status = response.status();
     if (status == 404 && (key.isEmpty() || !response.isAbsent())) {
@@ -557,7 +553,8 @@ public final class HttpApi {
   }
 
   /**
-   * The error's detail, its code unless that is a common one, and whether the request took effect.
+   * Formats an error's detail, its code (unless it is a common one), and whether the request took
+   * effect.
    */
   public static String problemText(JsonNode problem, int status) {
     String detail = OneLine.printable(problem.path("detail").asString(""));

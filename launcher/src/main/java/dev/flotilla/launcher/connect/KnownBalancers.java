@@ -18,13 +18,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The balancers that a command can know of: those registered in {@code meta}, and those of the
- * cluster file.
+ * Lists the balancers that a command can discover: those in the cluster file, and those in the
+ * roster (the metadata group's lease-based registry of balancers).
  */
 public final class KnownBalancers {
   private KnownBalancers() {}
 
-  /** Reads the roster from any replica of {@code meta}. It is empty if none answers in time. */
+  /**
+   * Reads the roster from any replica of the metadata group. Returns an empty roster if no replica
+   * responds in time.
+   */
   public static BalancerRoster read(MetaStore meta, Duration timeout) {
     CompletableFuture<MetaCopy> first = new CompletableFuture<>();
     try (MetaFollower _ = meta.follow(BalancerRoster.PREFIX, first::complete)) {
@@ -36,10 +39,12 @@ public final class KnownBalancers {
   }
 
   /**
-   * Adds the file's balancers to the registered ones, and probes those whose state is unknown. A
-   * balancer is not registered before its first start, or below level 7.
+   * Adds the cluster file's balancers to the registered ones, and probes those whose state is
+   * unknown. A balancer is unregistered before its first start, and while the feature level (the
+   * cluster-wide format version) is below that of release 0.6.
    *
-   * @param isCurrent false while {@code meta} has no leader, because no lease expires then
+   * @param isCurrent whether the roster's states are reliable; false while the metadata group has
+   *     no leader, because leases cannot expire then
    */
   public static List<BalancerSummary> merge(
       BalancerRoster roster, boolean isCurrent, ClusterConfig file) {
@@ -53,8 +58,8 @@ public final class KnownBalancers {
       boolean isUnnamed = entry.name().isEmpty();
       BalancerSummary expected = status(entry, BalancerSummary.DOWN);
       if (isUnnamed && !roster.all().isEmpty()) {
-        // The roster forgets an unnamed balancer that stays down. An address that answers may be a
-        // proxy's.
+        // An unnamed balancer that stays down is dropped from the roster, so list the file's
+        // address as down. If that address responds, omit it, because it may be a proxy.
         if (FileBalancers.setsHttp(file)
             && roster.statuses().stream().noneMatch(each -> each.http().equals(expected.http()))
             && !HttpProbe.isLiveBalancer(expected.http())) {
@@ -62,7 +67,8 @@ public final class KnownBalancers {
         }
       } else if (roster.find(entry.name()).isEmpty()) {
         CompletableFuture<BalancerSummary> probed = probe(expected);
-        // Every file has a balancer at the default address, although a cluster may run without one.
+        // A cluster file implies a balancer at the default address, but a cluster may run without
+        // one. List that implicit balancer only if it is running.
         if (!isUnnamed || FileBalancers.setsHttp(file) || probed.join().runs()) {
           all.put(expected.name(), probed);
         }
@@ -97,7 +103,8 @@ public final class KnownBalancers {
   }
 
   /**
-   * Leaves out another machine's loopback address, which could lead to a different cluster here.
+   * Returns the running balancers that the given machine can reach. Omits loopback addresses of
+   * other machines, which could lead to a different cluster on this machine.
    */
   static List<BalancerSummary> reachableFrom(String machine, BalancerRoster roster) {
     return roster.statuses().stream()

@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /api/top} and {@code /api/slow} of a balancer. */
+/**
+ * A client for a balancer's load statistics ({@code /api/top}) and slow operation log ({@code
+ * /api/slow}).
+ */
 public record LoadApi(HttpApi http) {
   private static final String SLOW = "/api/slow";
 
@@ -18,7 +21,9 @@ public record LoadApi(HttpApi http) {
     return read(http.send("GET", SLOW + "?limit=" + entries), SlowReport.class);
   }
 
-  /** A null leaves its setting as it is. */
+  /**
+   * Changes the slow log's settings. A null argument leaves the corresponding setting unchanged.
+   */
   public SlowReport setSlow(@Nullable String slowerThan, @Nullable Integer maxEntries) {
     Map<String, String> settings = new HashMap<>();
     if (slowerThan != null) {
@@ -34,7 +39,10 @@ public record LoadApi(HttpApi http) {
     return read(http.send("DELETE", SLOW), SlowReport.class);
   }
 
-  /** Only a balancer of an earlier release answers 404. */
+  /**
+   * Parses a response. A 404 is reported as an unsupported request, because only balancers of
+   * earlier releases return it.
+   */
   private static <T> T read(HttpApi.Response response, Class<T> type) {
     return TopologyApi.read(response.status() == 404 ? response.orFail("") : response, type);
   }

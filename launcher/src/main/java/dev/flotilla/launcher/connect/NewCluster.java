@@ -18,11 +18,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * What {@code init} and {@code restore} wait for and check, before and after they found the groups
- * of a cluster file.
+ * The checks and waits that {@code flotilla init} and {@code flotilla restore} perform before and
+ * after they bootstrap the groups of a cluster file. A layout is the description of a cluster's
+ * groups, members and slot assignment that nodes send to clients.
  *
- * @param timeout for each wait
- * @param clusterArgument to append to suggested commands
+ * @param timeout the timeout of each wait
+ * @param clusterArgument the option that selects this cluster, to append to suggested commands
  */
 public record NewCluster(
     ClusterConfig config,
@@ -35,9 +36,9 @@ public record NewCluster(
   private static final String SAME_FILE_ADVICE = "Give all nodes the same cluster file.";
 
   /**
-   * Waits until all nodes answer, or until those that do make the others needless.
+   * Waits until all nodes respond, or until a partial view satisfies {@code isEnough}.
    *
-   * @param command its name, for the error
+   * @param command the name of the running command, for the error message
    * @return the last view
    */
   public ClusterView awaitNodes(String command, Predicate<ClusterView> isEnough)
@@ -62,7 +63,10 @@ public record NewCluster(
     return view.group(config.meta().id()).filter(group -> group.commitIndex() > 0).isPresent();
   }
 
-  /** Returns the groups that still have no leader after the timeout. */
+  /**
+   * Waits for all groups to elect leaders, and returns the groups that still have none after the
+   * timeout.
+   */
   public List<String> awaitLeaders() throws InterruptedException {
     return Poller.SYSTEM.poll(
         () -> leaderless(cluster.config(), cluster.fetchView()),
@@ -72,10 +76,11 @@ public record NewCluster(
   }
 
   /**
-   * Waits until the nodes that answer have read {@code meta}. Before that they give clients the
-   * layout of their file, which has no level.
+   * Waits until all responding nodes have read the layout from the metadata group and report the
+   * given feature level (the cluster-wide format version). Until then, a node sends clients the
+   * layout from its cluster file, which has no feature level.
    *
-   * @throws CommandFailure with the advice, after the timeout
+   * @throws CommandFailure on timeout, with the given advice
    */
   public void awaitLayout(int level, String advice) throws InterruptedException {
     List<String> behind =
@@ -116,7 +121,10 @@ public record NewCluster(
         .toList();
   }
 
-  /** With different cluster files, two nodes could found the same group independently. */
+  /**
+   * Fails unless all nodes report the same cluster id, slots and groups as this command's cluster
+   * file. With different files, two nodes could bootstrap the same group independently.
+   */
   public void requireSameClusterFile() {
     Layout ours = FileLayout.of(config);
     List<String> addresses = List.copyOf(config.grpcAddresses().values());
@@ -143,7 +151,10 @@ public record NewCluster(
     }
   }
 
-  /** The groups and the ids of their members. Addresses may differ between cluster files. */
+  /**
+   * Returns the groups and the ids of their members, without the addresses, which may differ
+   * between cluster files.
+   */
   private static Set<List<Object>> placement(Layout layout) {
     return layout.groups().stream()
         .map(group -> {

@@ -13,10 +13,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Whether a cluster is ready: every group takes writes and the balancer answers. The group {@code
- * meta} does not count, because data is served without it.
+ * The result of a readiness check. A cluster is ready when every group accepts writes and the
+ * balancer responds. The metadata group is ignored, because data is served without it.
  *
- * @param missing the groups, or the balancer, that are not ready
+ * @param missing the names of the groups, or of the balancer, that are not ready
  */
 public record Readiness(ClusterView view, List<String> missing) {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
@@ -27,8 +27,8 @@ public record Readiness(ClusterView view, List<String> missing) {
   }
 
   /**
-   * What keeps the cluster from being ready. The caller has started all nodes, so the remedies for
-   * silent ones, to start or to recover them, do not fit.
+   * Describes why the cluster is not ready. Unresponsive nodes are only named: the caller has just
+   * started all nodes, so the usual advice to start or recover them does not apply.
    */
   public String notReadyReason() {
     List<String> silent =
@@ -46,7 +46,7 @@ public record Readiness(ClusterView view, List<String> missing) {
         : String.join(". ", findings);
   }
 
-  /** Whether a machine that is too slow would explain that the cluster is not ready. */
+  /** Returns whether a slow machine could explain why the cluster is not ready. */
   public boolean mayBeSlow() {
     return view.nodes().stream().anyMatch(node -> !node.answers())
         || view.diagnosis().findings().stream()

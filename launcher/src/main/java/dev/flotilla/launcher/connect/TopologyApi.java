@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 
-/** A balancer's routes for groups, nodes, placement, quotas and limits. */
+/**
+ * A client for a balancer's administrative HTTP endpoints for groups, nodes, replica placement,
+ * quotas and limits.
+ */
 public final class TopologyApi {
   private static final String GROUPS = "/api/groups";
   private static final String NODES = "/api/nodes";
@@ -36,7 +39,11 @@ public final class TopologyApi {
     return read(http.send("GET", GROUPS), Overview.class);
   }
 
-  /** The cause of the worst finding about each subject. Release 0.3 names no subjects. */
+  /**
+   * Returns the cause of the most severe health problem of each subject, such as a node or group,
+   * keyed by the subject's name. The map is empty with release 0.3, whose status reports no
+   * subjects.
+   */
   public Map<String, String> troubles() {
     Map<String, String> causes = new HashMap<>();
     for (JsonNode finding : http.send("GET", "/api/status").document().path("findings")) {
@@ -108,7 +115,7 @@ public final class TopologyApi {
 
   public QuotaReport setQuota(
       String prefix, long bytes, boolean evict, boolean onlyVolatile, boolean dryRun) {
-    // A balancer of release 0.5 refuses the field evictVolatile, even if it is false.
+    // A balancer of release 0.5 rejects the field evictVolatile, even if it is false.
     Map<String, @Nullable Object> body =
         Json.object("bytes", bytes, onlyVolatile ? "evictVolatile" : "evict", evict);
     return read(http.put(quotaPath(prefix) + "&dry-run=" + dryRun, body), QuotaReport.class);
@@ -126,7 +133,9 @@ public final class TopologyApi {
     return read(http.put(LIMITS, Json.object("valueBytes", bytes)), LimitsReport.class);
   }
 
-  /** The parameter must be there even if it is empty. */
+  /**
+   * Returns the URL path of a quota. The {@code prefix} parameter is required even if it is empty.
+   */
   private static String quotaPath(String prefix) {
     return QUOTAS + (prefix.isEmpty() ? "?prefix=" : HttpApi.query("prefix", prefix));
   }

@@ -1,6 +1,7 @@
 /**
- * How commands reach a running cluster: a balancer's HTTP API, or the nodes directly. It has the
- * options that say where they are, and the steps on these connections that several commands take.
+ * Client connections from the command line to a running cluster, either through a balancer's HTTP
+ * API or directly to the nodes. The package also contains the connection options, and operations
+ * that several commands share, such as waiting for readiness.
  */
 @NullMarked
 package dev.flotilla.launcher.connect;

@@ -20,6 +20,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ObjectNode;
 
+/**
+ * Implements {@code flotilla batch}, which reads operations from a file or standard input, sends
+ * them in non-atomic batches, and prints each result.
+ */
 @Command(
     name = "batch",
     description = {
@@ -125,7 +129,7 @@ public final class BatchCommand implements Callable<Integer> {
   private void report(BatchLine line, ObjectNode result) {
     lines++;
     int status = result.path("status").asInt(0);
-    // An absent key is a normal result of a read, a delete or a touch.
+    // An absent key is a normal result of a read, a delete or a touch (a TTL update).
     boolean isAbsent = status == 404 && !line.verb().equals("put");
     boolean isFailure = status / 100 != 2 && !isAbsent;
     if (isFailure && ++failed <= MAX_NAMED) {

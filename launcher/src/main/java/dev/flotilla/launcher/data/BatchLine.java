@@ -25,16 +25,18 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * An operation of {@code flotilla batch} or {@code flotilla txn}. Only its form is checked here;
- * the balancer validates the operation.
+ * One operation parsed from the input of {@code flotilla batch} or {@code flotilla txn}. Only the
+ * syntax is checked here; the balancer validates the operation.
  *
- * @param number of the line on which it begins, from 1
- * @param position among the operations of that line, from 1; 0 if it is the only one
- * @param verb {@code get}, {@code put}, {@code delete}, or any other text of a JSON line
+ * @param number the 1-based number of the line on which the operation begins
+ * @param position the 1-based position among the operations on that line, or 0 if there is only one
+ * @param verb {@code get}, {@code put}, {@code delete}, or any other value of the JSON field {@code
+ *     op}
  * @param key the key's bytes as ISO 8859-1, so that text and Base64 keys can be compared
- * @param json an operation for {@code POST /v1/kv:batch}; empty when it cannot be sent
- * @param problem why it cannot be sent; empty when it can
- * @param warning why it may not do what its writer means; usually empty
+ * @param json the operation as sent to {@code POST /v1/kv:batch}, or empty if the operation is
+ *     invalid
+ * @param problem why the operation is invalid, or empty if it is valid
+ * @param warning why the operation may not do what the user intended; usually empty
  */
 record BatchLine(
     long number,
@@ -44,14 +46,16 @@ record BatchLine(
     String json,
     String problem,
     String warning) {
-  /** How the lines of an input are written. */
+  /** The syntax of the input. {@code TRANSACTION} is JSON with additional fields. */
   enum Form {
     TEXT,
     JSON,
     TRANSACTION
   }
 
-  /** The balancer's limit for a batch, less the JSON around a single operation. */
+  /**
+   * The maximum size of an operation: the balancer's limit for a batch, minus the enclosing JSON.
+   */
   static final int MAX_BYTES = (8 << 20) - 64;
 
   private static final Pattern TEXT =
@@ -78,7 +82,7 @@ record BatchLine(
   private static final List<String> TRANSACTION_FIELDS =
       Stream.concat(FIELDS.stream(), Stream.of("if_change_revision", "keep_ttl")).toList();
 
-  /** Refuses a field that is given twice, as the balancer does. */
+  /** A reader that rejects duplicate fields, as the balancer does. */
   private static final ObjectReader JSON =
       Json.MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
@@ -98,17 +102,22 @@ record BatchLine(
     return !verb.equals("get");
   }
 
-  /** As in {@code 7}, or {@code 7.2} for the second operation of that line. */
+  /**
+   * Returns the operation's location in the input, such as {@code 7}, or {@code 7.2} for the second
+   * operation on line 7.
+   */
   String place() {
     return position == 0 ? Long.toString(number) : number + "." + position;
   }
 
-  /** The same as the subject of a message. */
+  /**
+   * Returns the location in the form that starts an error message, such as "Line 7, operation 2".
+   */
   String title() {
     return "Line " + number + (position == 0 ? "" : ", operation " + position);
   }
 
-  /** The result of this operation for {@code -o json}. */
+  /** Formats the result of this operation for {@code -o json}. */
   String document(ObjectNode result) {
     ObjectNode document = Json.MAPPER.createObjectNode().put("line", number);
     if (position > 0) {
@@ -118,8 +127,10 @@ record BatchLine(
   }
 
   /**
-   * @param text a line without its end, or the lines of one value of JSON
-   * @return none for a skipped line; several for a list of operations
+   * Parses the operations in a piece of input.
+   *
+   * @param text a line without its terminator, or all lines of one JSON value
+   * @return the operations: none for a skipped line, and possibly several for a JSON array
    */
   static List<BatchLine> parse(long number, String text, Form form) {
     if (isSkipped(text)) {
@@ -132,15 +143,16 @@ record BatchLine(
     };
   }
 
-  /** Whether a line is blank, or a comment that begins with #. */
+  /** Returns whether a line is blank, or is a comment that begins with #. */
   static boolean isSkipped(String line) {
     return line.isBlank() || line.stripLeading().startsWith("#");
   }
 
   /**
-   * In words, the result of this line when it did not fail.
+   * Formats the result of a successful operation for human readers.
    *
-   * @param withChangeRevision false for a batch, whose lines scripts may already parse
+   * @param withChangeRevision whether to include a read's {@code change_revision} field; false for
+   *     {@code flotilla batch}, whose output existing scripts may parse
    */
   String describe(ObjectNode result, boolean withChangeRevision) {
     int status = result.path("status").asInt(0);
@@ -248,12 +260,15 @@ record BatchLine(
     return new BatchLine(number, inLine, verb, key, json, problem, warning);
   }
 
-  /** The line on which each element of the text's first array begins. A tree has no positions. */
+  /**
+   * Returns the line number at which each element of the text's first array begins. The text is
+   * parsed again, because Jackson's tree model has no positions.
+   */
   private static List<Long> linesOfElements(long firstLine, String text) {
     List<Long> lines = new ArrayList<>();
     try (JsonParser parser = JSON.createParser(text)) {
       while (parser.nextToken() != JsonToken.START_ARRAY) {
-        // the object around it, and its name
+        // Skip the start of the enclosing object and the field name.
       }
       while (parser.nextToken() != JsonToken.END_ARRAY) {
         lines.add(lineOf(parser.currentTokenLocation(), firstLine, text));
@@ -263,7 +278,11 @@ record BatchLine(
     return lines;
   }
 
-  /** The parser also counts a lone CR, which is a blank within a line here. */
+  /**
+   * Converts a parser location to an input line number. The parser's line count is ignored for
+   * single-line text, because the parser treats a bare CR as a line break, whereas here it is
+   * whitespace.
+   */
   private static long lineOf(TokenStreamLocation at, long firstLine, String text) {
     return at.getLineNr() > 1 && text.indexOf('\n') >= 0
         ? firstLine + at.getLineNr() - 1

@@ -14,19 +14,24 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Sends lines in batches and reports their results in order. The operations of a batch run in
- * parallel, so a write never shares a batch with another operation on its key.
+ * Sends the operations of {@code flotilla batch} in batches, and reports their results in input
+ * order. The operations of a batch run in parallel, so a write never shares a batch with another
+ * operation on its key.
  *
- * <p>A batch that is refused for one bad operation had no effect and is sent again in halves.
- * Nothing else is sent twice.
+ * <p>A batch that is rejected because of one invalid operation has no effect, so it is bisected and
+ * resent. Nothing else is sent twice.
  */
 final class BatchRun {
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
-  /** Limits memory. A larger operation is sent alone. */
+  /** The maximum size of a batch, which bounds memory use. A larger operation is sent alone. */
   private static final int MAX_CHARS = 4 << 20;
 
   interface Sender {
+    /**
+     * Sends a batch and passes each result to {@code results}. Returns the error if the whole batch
+     * was rejected.
+     */
     Optional<ObjectNode> send(String document, Consumer<ObjectNode> results);
   }
 
@@ -43,8 +48,7 @@ final class BatchRun {
   }
 
   /**
-   * Adds a line. First sends the waiting lines if they fill a batch or contain an operation that
-   * conflicts with this one.
+   * Adds a line. First sends the pending lines if they fill a batch or conflict with the new line.
    */
   void add(BatchLine line) {
     boolean clashes = written.contains(line.key()) || (line.writes() && read.contains(line.key()));
@@ -84,7 +88,10 @@ final class BatchRun {
     results.unsent();
   }
 
-  /** The operation was sent alone, so its index says nothing about the input. */
+  /**
+   * Removes the operation index from an error message. The operation was sent alone, so the index
+   * is always 0 and unrelated to the input.
+   */
   private static ObjectNode withoutIndex(ObjectNode refusal) {
     String detail = refusal.path("detail").asString("");
     return detail.isEmpty()

@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
-/** Tells what an export leaves in the cluster, and what a cluster may not keep of an import. */
+/**
+ * Produces warnings for export and import: about data that an export omits, and about imported keys
+ * that may be evicted by a quota (a size limit on a key prefix).
+ */
 final class CopyWarnings {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -48,7 +51,10 @@ final class CopyWarnings {
         : Optional.empty();
   }
 
-  /** Names the evicting quotas on parts of a Redis database, which INFO does not show. */
+  /**
+   * Returns a warning for each evicting quota on a prefix within a Redis database. The INFO command
+   * does not show such quotas.
+   */
   List<String> quotasWithinDatabases() {
     return evictingQuotas().keySet().stream()
         .filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+"))
@@ -61,7 +67,10 @@ final class CopyWarnings {
         .formatted(OneLine.ofBytes(prefix.toByteArray()));
   }
 
-  /** Wraps a target, so that it reports the evicting quotas under which it has written keys. */
+  /**
+   * Wraps an import's destination so that, on completion, it reports the evicting quotas that cover
+   * any written key.
+   */
   KeyTarget watchingQuotas(KeyTarget target, CopyReport report) {
     Map<ByteString, JsonNode> quotas = evictingQuotas();
     return quotas.isEmpty() ? target : new QuotaWatch(target, quotas, report);
@@ -81,7 +90,10 @@ final class CopyWarnings {
     return !get(balancer.within(TIMEOUT), path).path("keys").isEmpty();
   }
 
-  /** The user may lack the right to ask, which must not fail the copy. */
+  /**
+   * Fetches a document, or returns a missing node on failure. The user may lack permission for the
+   * query, which must not fail the copy.
+   */
   private static JsonNode get(HttpApi balancer, String path) {
     try {
       return balancer.get(path);
@@ -121,7 +133,10 @@ final class CopyWarnings {
       target.flush();
     }
 
-    /** Eviction lags behind the writes, so the sizes count as well as its counter. */
+    /**
+     * Finishes the import and checks the quotas. Eviction lags behind the writes, so the sizes are
+     * checked in addition to the eviction counter.
+     */
     @Override
     public void finish() {
       target.finish();

@@ -20,6 +20,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
+/**
+ * Implements {@code flotilla du}, which shows storage usage by key prefix. The output and the HTTP
+ * API use the word "folder" for a prefix that ends with {@code /} or {@code :}.
+ */
 @Command(
     name = "du",
     description = {
@@ -108,7 +112,7 @@ public final class DuCommand implements Callable<Integer> {
     }
   }
 
-  /** The text for a document of {@code /api/sizes}. */
+  /** Formats a response of {@code /api/sizes} as lines of text. */
   static List<String> lines(JsonNode sizes, Terminal terminal) {
     Table folders = new Table(">BYTES", ">SHARE", "", ">KEYS", ">WITH TTL", "FOLDER");
     boolean exact = true;
@@ -152,7 +156,10 @@ public final class DuCommand implements Callable<Integer> {
   }
 
   /**
-   * @param allBytes 0 = it shows no share
+   * Adds a row of usage figures to the table.
+   *
+   * @param allBytes the total from which the row's percentage is computed, or 0 to omit the
+   *     percentage
    */
   private static void row(Table table, JsonNode sum, long allBytes, Object name) {
     String more = sum.path("exact").asBoolean(true) ? "" : "+";

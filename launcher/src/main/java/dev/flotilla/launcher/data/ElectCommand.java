@@ -17,6 +17,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
+/**
+ * Implements {@code flotilla elect}, which campaigns in an etcd-style leader election and runs a
+ * program while this process is the leader.
+ */
 @Command(
     name = "elect",
     description = {
@@ -75,7 +79,10 @@ public final class ElectCommand implements Callable<Integer> {
     }
   }
 
-  /** Whether the first word after {@code --} was parsed as VALUE. */
+  /**
+   * Returns whether VALUE was omitted, so that the first argument after {@code --} was parsed as
+   * VALUE.
+   */
   private boolean isValueMissing() {
     List<String> arguments = spec.commandLine().getParseResult().originalArgs();
     int dashes = arguments.indexOf("--");

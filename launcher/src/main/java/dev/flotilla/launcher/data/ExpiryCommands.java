@@ -14,7 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The commands {@code ttl} and {@code expire}. */
+/**
+ * The commands {@code flotilla ttl} and {@code flotilla expire}. Each annotated method is one
+ * command and returns its exit code.
+ */
 public interface ExpiryCommands {
   Terminal terminal();
 
@@ -28,7 +31,8 @@ public interface ExpiryCommands {
   default int ttl(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    // The condition leaves out the value. HEAD would also leave out the reason of an error.
+    // The conditional GET avoids transferring the value. HEAD would do so too, but would also drop
+    // the body of an error.
     HttpApi.Response answer =
         options
             .client()

@@ -28,6 +28,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla export}, which writes keys as JSON Lines or as an RDB file, or
+ * replicates them to a Redis server. The separate keyspace of the etcd API is not exported.
+ */
 @Command(
     name = "export",
     description = {
@@ -155,7 +159,8 @@ public final class ExportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
-      // A port that --from names may be another cluster's.
+      // Bypass the Redis port only without --from, because that option may name another cluster's
+      // port.
       if (given == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }

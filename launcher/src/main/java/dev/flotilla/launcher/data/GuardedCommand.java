@@ -19,7 +19,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Waits for a lock or leadership, and runs a program for as long as this process holds it. */
+/**
+ * Waits for a lock or leadership, and runs a program for as long as this process holds the lock.
+ * The program runs under a guard: a watchdog process that terminates the program before the lock's
+ * lease can expire.
+ */
 final class GuardedCommand {
   private static final long POLL_MILLIS = 50;
 
@@ -29,23 +33,30 @@ final class GuardedCommand {
   private final List<String> command;
   private volatile boolean halting;
 
-  /** What the program needs of a {@link Lock}. */
+  /**
+   * The subset of an acquired {@link Lock} that is needed to run the program.
+   *
+   * @param token the fencing token
+   */
   record Held(
       long token, Supplier<Duration> timeLeft, CompletableFuture<Void> lost, Runnable release) {}
 
   /**
-   * @param command the program and its arguments; empty = only wait for a stop signal
+   * Creates a runner for a program.
+   *
+   * @param command the program and its arguments, or an empty list to hold the lock until a stop
+   *     signal arrives
    */
   GuardedCommand(List<String> command) {
     this.command = command;
   }
 
   /**
-   * Acquires the lock, runs the program and releases the lock. After a signal during the wait, the
-   * caller leaves the queue by closing its client.
+   * Acquires the lock, runs the program and releases the lock. If a signal interrupts the wait, the
+   * caller must close its client to leave the lock's wait queue.
    *
-   * @param state printed with the token when there is no program
-   * @return the exit code; empty when the lock was not acquired in time
+   * @param state the text to print with the fencing token if there is no program
+   * @return the exit code, or empty if the lock was not acquired in time
    */
   OptionalInt runHolding(Supplier<Optional<Lock>> acquire, Terminal terminal, String state)
       throws InterruptedException {
@@ -74,8 +85,9 @@ final class GuardedCommand {
   }
 
   /**
-   * @return the program's exit code
-   * @throws CommandFailure when the program does not start, or the lock is lost
+   * Runs the program under an acquired lock, and returns the program's exit code.
+   *
+   * @throws CommandFailure if the program does not start, or the lock is lost
    */
   int run(Held held, StopSignals signals) throws InterruptedException {
     if (command.isEmpty()) {
@@ -89,7 +101,7 @@ final class GuardedCommand {
       guard = GuardProcess.start(command, held.token());
     } catch (IOException e) {
       if (signals.isRequested()) {
-        return signals.exitCode(); // Ctrl-C has reached the guard too
+        return signals.exitCode(); // Ctrl-C has also terminated the guard.
       }
       throw CommandFailure.failed(
           "The command does not start, because its guard does not: " + e, "", e);
@@ -124,9 +136,9 @@ final class GuardedCommand {
       try {
         return end.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
-        // still running
+        // The program is still running.
       } catch (ExecutionException e) {
-        throw new IllegalStateException(e); // it never fails
+        throw new IllegalStateException(e); // The future never fails.
       }
     }
   }

@@ -42,6 +42,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla import}, which loads an export or an RDB file, or replicates keys from
+ * a running etcd or Redis. Values are written in the formats that the cluster's feature level (its
+ * cluster-wide format version) allows.
+ */
 @Command(
     name = "import",
     description = {
@@ -180,7 +185,8 @@ public final class ImportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
-      // A port that --to names may be another cluster's.
+      // Bypass the Redis port only without --to, because that option may name another cluster's
+      // port.
       if (given == null) {
         new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem);
         redis.useDirectAccess(

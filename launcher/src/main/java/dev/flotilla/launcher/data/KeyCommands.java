@@ -61,7 +61,7 @@ public interface KeyCommands {
     Response answer = balancer.send("GET", keyPath(key, "consistency", consistency));
     if (answer.isAbsent()) {
       Optional<String> hint = KeyspaceHint.of(balancer, key);
-      // A script must not wait for a list.
+      // This hint costs a key scan, so skip it when the caller is a script.
       if (hint.isEmpty() && terminal().isInteractive() && !options.json()) {
         hint = DatabaseHint.ofKey(balancer, key);
       }
@@ -79,7 +79,10 @@ public interface KeyCommands {
     return ExitCode.DONE;
   }
 
-  /** The value as text if it is UTF-8, else in Base64 under another field name. */
+  /**
+   * Builds the JSON output of a read. The value is given as text if it is UTF-8, and otherwise in
+   * Base64 under a different field name.
+   */
   private static Map<String, @Nullable Object> document(String key, Response answer) {
     Optional<String> text = OneLine.utf8(answer.body());
     String name = text.isPresent() ? "value" : "valueBase64";
@@ -88,7 +91,7 @@ public interface KeyCommands {
         new LinkedHashMap<>(
             Json.object(
                 "key", key, name, value, "revision", answer.revision(), "group", answer.group()));
-    if (!answer.changeRevision().isEmpty()) { // a balancer of 0.3 sends none
+    if (!answer.changeRevision().isEmpty()) { // Balancers of release 0.3 omit this header.
       document.put("changeRevision", answer.changeRevision());
     }
     return document;
@@ -135,7 +138,10 @@ public interface KeyCommands {
         options, key, options.client().send("PUT", path, condition(ifAbsent, revision), bytes));
   }
 
-  /** An unset shell variable must not make a key that lives for ever. */
+  /**
+   * Rejects an empty {@code --ttl}, so that an unset shell variable cannot create a key that never
+   * expires.
+   */
   private static @Nullable String ttl(@Nullable String given) {
     if (given != null && given.isEmpty()) {
       throw CommandFailure.usage("--ttl is empty; expected a duration such as 30s or 5m.", "");
@@ -143,7 +149,10 @@ public interface KeyCommands {
     return given;
   }
 
-  /** The headers of a write that needs an absent key, a revision, or neither. */
+  /**
+   * Returns the precondition headers for a write that requires an absent key, a specific revision,
+   * or neither.
+   */
   private static Map<String, String> condition(boolean absent, @Nullable String revision) {
     if (revision != null) {
       return Map.of("If-Match", "\"" + revision.replace("\"", "") + "\"");
@@ -287,7 +296,9 @@ public interface KeyCommands {
             "revision",
             added.revision(),
             "tries",
-            1, // for programs written when the sum was a loop of reads and writes
+            // Kept for compatibility with scripts for releases that retried a read-modify-write
+            // loop.
+            1,
             "group",
             added.group()),
         sum);
@@ -336,6 +347,7 @@ public interface KeyCommands {
               paramLabel = "NEW",
               description = "The new value; - reads it from standard input.")
           @Nullable String third) {
+    // The second and third arguments are EXPECTED and NEW. With --absent, the second is NEW.
     if (absent == (third != null)) {
       throw CommandFailure.usage(
           absent
@@ -359,6 +371,8 @@ public interface KeyCommands {
   }
 
   /**
+   * Reads a key and returns its revision.
+   *
    * @throws CommandFailure unless the key has the expected value
    */
   private static String revisionWithValue(HttpApi api, String key, String expected) {

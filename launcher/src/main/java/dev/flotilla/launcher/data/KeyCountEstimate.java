@@ -7,8 +7,9 @@ import java.util.function.LongSupplier;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Estimates the keys of a prefix for an export's time left. The balancer counts slot by slot, so
- * the start of its count is a sample. Short exports end before they ask for it.
+ * Estimates the number of keys with a prefix, so that an export can show its remaining time. The
+ * balancer counts slot by slot, so a partial count is a sample that can be extrapolated. Counting
+ * starts only after many calls, so short exports never trigger it; until then the estimate is 0.
  */
 final class KeyCountEstimate implements LongSupplier {
   private static final int CALLS_BEFORE_ASKING = 20_000;
@@ -41,7 +42,8 @@ final class KeyCountEstimate implements LongSupplier {
               .path("keys")
               .asLong(0);
     } catch (CancellationException | CommandFailure e) {
-      // The sample suffices, or the progress is shown without the time left.
+      // Either the count was cancelled because the sample is large enough, or it failed and
+      // progress is shown without the remaining time.
     }
   }
 

@@ -7,18 +7,27 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
 
-/** Tells a user who looks for a sharded key that etcd's clients have one of that name. */
+/**
+ * Provides a hint for a user whose key was not found in the main, sharded keyspace, but exists in
+ * the separate keyspace of the etcd API.
+ */
 final class KeyspaceHint {
-  /** The answer is known already, so an etcd keyspace without a leader must not hold it up. */
+  /**
+   * The timeout of the lookup. The command already has its result, and must not be delayed by a
+   * leaderless etcd keyspace.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private KeyspaceHint() {}
 
-  /** Empty also if the cluster has no etcd keyspace, or the caller may not read the key there. */
+  /**
+   * Returns the hint if the key exists in the etcd keyspace. Returns empty if it does not, if the
+   * cluster has no etcd keyspace, or if the caller may not read the key there.
+   */
   static Optional<String> of(HttpApi balancer, String key) {
     String first;
     try {
-      // A key sorts before all others that begin with it.
+      // A key sorts before all longer keys that begin with it, so the first match is sufficient.
       first =
           balancer
               .within(PATIENCE)

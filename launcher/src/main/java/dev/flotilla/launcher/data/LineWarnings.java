@@ -5,7 +5,10 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import java.util.function.Consumer;
 
-/** Warns of lines that run, but hardly as they were meant. After the first few, it only counts. */
+/**
+ * Prints warnings about input lines that are valid but probably do not do what the user intended.
+ * Warnings after the first ten are only counted, and the count is printed on close.
+ */
 final class LineWarnings implements AutoCloseable {
   private static final int MAX_PRINTED = 10;
 

@@ -17,6 +17,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla lock}, which runs a program while holding a lease-based distributed
+ * lock in the cluster's etcd-compatible keyspace.
+ */
 @Command(
     name = "lock",
     description = {

@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the operations of a batch or a transaction. A value of JSON may go on over several lines.
- * One that is cut off fails alone, and does not take the operations behind it along.
+ * Reads the operations of {@code flotilla batch} or {@code flotilla txn} from a stream. A JSON
+ * value may span several lines. A truncated operation is reported as invalid without affecting the
+ * operations that follow.
  */
 final class OperationReader {
   private static final Pattern BEGINS_VALUE = Pattern.compile("\\s*(\\{|\\[\\s*(\\{|$))");
@@ -20,7 +21,10 @@ final class OperationReader {
   private final BatchLine.Form form;
   private final Deque<BatchLine> ready = new ArrayDeque<>();
 
-  /** The line that was read last, if it has turned out to begin the next value. */
+  /**
+   * A line that was read ahead and turned out to begin the next JSON value, or null if there is
+   * none.
+   */
   private @Nullable String held;
 
   OperationReader(InputStream in, BatchLine.Form form) throws IOException {
@@ -28,7 +32,7 @@ final class OperationReader {
     this.form = form;
   }
 
-  /** The next operation, which may be a refused one; empty at the end of the input. */
+  /** Returns the next operation, which may be invalid, or empty at the end of the input. */
   Optional<BatchLine> next() throws IOException {
     while (ready.isEmpty()) {
       try {
@@ -47,7 +51,10 @@ final class OperationReader {
     return Optional.of(ready.remove());
   }
 
-  /** The line, and those that follow until its brackets are closed. */
+  /**
+   * Returns the given line joined with the following lines, up to the line that closes all open
+   * brackets.
+   */
   private String wholeValue(String first) throws IOException {
     if (!BEGINS_VALUE.matcher(first).lookingAt()) {
       return first;
@@ -64,7 +71,8 @@ final class OperationReader {
       if (line == null) {
         break;
       }
-      text.append('\n'); // also for a skipped line, so that the parser counts it
+      // Skipped lines get a line break too, to keep the parser's line numbers correct.
+      text.append('\n');
       if (!BatchLine.isSkipped(line)) {
         followBrackets(line, open);
         text.append(line);
@@ -78,7 +86,11 @@ final class OperationReader {
     return text.toString().stripTrailing();
   }
 
-  /** Null if the value is cut off here. No operation has an object within it, but a list does. */
+  /**
+   * Returns the next line of the current JSON value, or null if the value is truncated. Operations
+   * contain no nested objects, so outside an array, a line that opens an object starts the next
+   * operation.
+   */
   private @Nullable String nextWithin(StringBuilder open) throws IOException {
     String line;
     try {
@@ -87,7 +99,7 @@ final class OperationReader {
       if (open.indexOf("[") < 0) {
         throw e;
       }
-      // The rest of the list must not run as lines of their own.
+      // Abort, because the array's remaining elements must not run as independent operations.
       throw new IOException(e.getMessage(), e);
     }
     if (line != null && open.indexOf("[") < 0 && line.stripLeading().startsWith("{")) {
@@ -97,7 +109,7 @@ final class OperationReader {
     return line;
   }
 
-  /** Updates the brackets that are open. A string of JSON never goes beyond its line. */
+  /** Updates the stack of open brackets for one line. A JSON string never spans lines. */
   private static void followBrackets(String line, StringBuilder open) {
     boolean inString = false;
     boolean escaped = false;

@@ -8,13 +8,16 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Tells a user who gave a pattern, such as {@code acct/*}, why it matches no key. */
+/**
+ * Provides a hint for a user who typed a wildcard pattern, such as {@code acct/*}, where a literal
+ * key or prefix is expected.
+ */
 final class PatternHint {
   private static final Pattern WILDCARD = Pattern.compile("[*?]|%$");
 
   private PatternHint() {}
 
-  /** Empty if the text has no wildcard. */
+  /** Returns the hint, or empty if the text has no wildcard. */
   static Optional<String> of(String text) {
     Matcher wildcard = WILDCARD.matcher(text);
     if (!wildcard.find()) {

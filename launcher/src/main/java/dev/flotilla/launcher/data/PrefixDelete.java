@@ -5,13 +5,16 @@ import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import tools.jackson.databind.JsonNode;
 
-/** Deletes the keys with a prefix, one request per step, so that no request meets the timeout. */
+/**
+ * Deletes all keys with a prefix, in a series of bounded requests so that no single request times
+ * out.
+ */
 final class PrefixDelete {
   private PrefixDelete() {}
 
   /**
-   * @param prefix empty = all keys
-   * @return how many were deleted
+   * Deletes the keys with the prefix, or all keys if the prefix is empty, and returns the number of
+   * deleted keys.
    */
   static long run(HttpApi api, String prefix) {
     long deleted = 0;

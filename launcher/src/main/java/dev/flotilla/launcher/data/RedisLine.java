@@ -16,13 +16,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads a line of a batch as redis-cli would, only to tell its writer how to say that here. What
- * the line does is decided by {@link BatchLine} alone.
+ * Parses a line of {@code flotilla batch} input as redis-cli would, in order to suggest the
+ * equivalent batch syntax. The result is used only for messages; {@link BatchLine} alone determines
+ * what the line does.
  */
 final class RedisLine {
   private static final int MAX_SHOWN = 200;
 
-  /** Options are looked for in so many of a value's last characters. */
+  /** The number of characters at the end of a value that are searched for SET options. */
   private static final int MAX_OPTIONS_CHARS = 80;
 
   private static final Pattern OPTIONS =
@@ -34,10 +35,10 @@ final class RedisLine {
   private RedisLine() {}
 
   /**
-   * For a line that is sent.
+   * Returns a warning if Redis would interpret a valid batch line differently, and otherwise an
+   * empty string.
    *
-   * @param value of a SET
-   * @return empty if Redis would read the line in the same way
+   * @param value the value of a SET, or null for other operations
    */
   static String warning(String line, String verb, String key, @Nullable String value) {
     int optionsAt = value == null ? -1 : optionsAt(value);
@@ -68,14 +69,16 @@ final class RedisLine {
     return start.startsWith("\"") || start.startsWith("'");
   }
 
-  /** Where the options of a SET begin; -1 if the value has none. */
+  /**
+   * Returns the index at which trailing SET options begin in the value, or -1 if there are none.
+   */
   private static int optionsAt(String value) {
     int from = Math.max(0, value.length() - MAX_OPTIONS_CHARS);
     Matcher options = OPTIONS.matcher(value).region(from, value.length());
     if (!options.find() || value.substring(0, options.start()).isBlank()) {
       return -1;
     }
-    // A sentence may end with "get" or "xx".
+    // Ordinary prose may end with "get" or "xx", which are then not meant as options.
     boolean isSentence =
         options.group().matches("[a-z \t]+")
             && value.substring(0, options.start()).strip().contains(" ")
@@ -83,7 +86,10 @@ final class RedisLine {
     return isSentence ? -1 : options.start();
   }
 
-  /** For a line whose first word a batch does not know. Empty if Redis does not know it either. */
+  /**
+   * Returns advice for a command that batches do not support, or empty if the command is neither
+   * PUT nor a Redis command.
+   */
   static Optional<String> advice(String line, String verb) {
     if (!verb.equals("PUT") && !RedisWords.isCommand(verb)) {
       return Optional.empty();
@@ -97,7 +103,10 @@ final class RedisLine {
         });
   }
 
-  /** The line as an operation in JSON; empty if there is none that is short enough to show. */
+  /**
+   * Returns the line's equivalent JSON operation, or empty if there is none or it is too long to
+   * display.
+   */
   static Optional<String> asJson(String line) {
     return shown(words(line));
   }
@@ -115,14 +124,14 @@ final class RedisLine {
         .map(OneLine::printable);
   }
 
-  /** None if a quote is open. */
+  /** Splits a line into arguments as Redis does. Returns an empty list if a quote is not closed. */
   private static List<String> words(String line) {
     List<ByteString> words = InlineCommand.split(ByteString.copyFromUtf8(line));
     return words == null ? List.of() : words.stream().map(ByteString::toStringUtf8).toList();
   }
 
   private static Optional<ObjectNode> operation(List<String> words) {
-    // The replacement character stands for bytes that were escaped, and are not text.
+    // A replacement character indicates escaped bytes that are not valid UTF-8.
     if (words.size() < 2 || words.stream().anyMatch(word -> word.indexOf('\ufffd') >= 0)) {
       return Optional.empty();
     }

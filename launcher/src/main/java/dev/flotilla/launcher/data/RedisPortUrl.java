@@ -5,12 +5,14 @@ import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 
-/** Finds the cluster's port for Redis's clients. */
+/** Determines the URL of the cluster's Redis API. */
 final class RedisPortUrl {
   private RedisPortUrl() {}
 
   /**
-   * @param option the one that names the port where the cluster does not
+   * Returns the Redis URL of a live balancer.
+   *
+   * @param option the command-line option to suggest if the user has to specify the URL explicitly
    */
   static String of(ClientOptions options, String option) {
     if (options.cluster().balancer().isPresent()) {

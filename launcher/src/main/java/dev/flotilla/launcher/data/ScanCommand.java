@@ -20,6 +20,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
+/**
+ * Implements {@code flotilla scan}, which lists the keys with a prefix or in a range, page by page.
+ */
 @Command(
     name = "scan",
     description = {
@@ -40,7 +43,8 @@ import tools.jackson.databind.JsonNode;
     })
 public final class ScanCommand implements Callable<Integer> {
   /**
-   * The balancer's maximum for one page, and the number of rows that one table is formatted from.
+   * The balancer's maximum page size, which is also the number of rows that are formatted as one
+   * table.
    */
   private static final int PAGE = 1_000;
 
@@ -101,7 +105,8 @@ public final class ScanCommand implements Callable<Integer> {
   private boolean printPages(HttpApi api) {
     String cursor = "";
     while (true) {
-      // One more than is printed, because a cursor does not prove that another key follows.
+      // Request one key more than will be printed, because a cursor does not prove that another key
+      // follows.
       int wanted = (int) Math.min(PAGE - 1, limit - printed) + 1;
       String query =
           HttpApi.query(
@@ -121,7 +126,7 @@ public final class ScanCommand implements Callable<Integer> {
       }
       String next = page.path("cursor").asString("");
       if (next.isEmpty() || terminal.out().checkError()) {
-        return false; // end of the list, or the output is closed
+        return false; // The list has ended, or standard output is closed.
       }
       if (next.equals(cursor)) {
         throw CommandFailure.failed(

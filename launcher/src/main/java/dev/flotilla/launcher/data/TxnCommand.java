@@ -24,6 +24,10 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
+/**
+ * Implements {@code flotilla txn}, which reads JSON operations from a file or standard input and
+ * runs them as one atomic transaction.
+ */
 @Command(
     name = "txn",
     description = {
@@ -137,7 +141,10 @@ public final class TxnCommand implements Callable<Integer> {
     return CommandFailure.failed(line.title() + ": " + problem, "Nothing was sent.");
   }
 
-  /** The balancer counts operations from 0, and its user counts lines from 1. */
+  /**
+   * Converts the error of one operation, replacing the balancer's 0-based operation index with the
+   * input line number.
+   */
   private static CommandFailure failure(BatchLine line, int status, ObjectNode problem) {
     return new CommandFailure(
         status == 412 ? ExitCode.COMPARE_FAILED : ExitCode.FAILED,

@@ -12,9 +12,12 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Values from arguments: the text itself, or - for standard input. */
+/**
+ * Reads the values and files that command-line arguments specify, where {@code -} means standard
+ * input.
+ */
 final class ValueInput {
-  /** No cluster accepts larger values. */
+  /** The largest value size that any cluster accepts. */
   static final int MAX_BYTES = ValueLimits.MAX_BYTES;
 
   private static final Path DESCRIPTOR = Path.of("/proc/self/fd/0");
@@ -60,8 +63,8 @@ final class ValueInput {
   }
 
   /**
-   * Returns standard input, or fails if it was closed. In that case descriptor 0 refers to the
-   * first file that the JVM opened.
+   * Returns standard input, or fails if the process was started with standard input closed. File
+   * descriptor 0 then refers to the first file that the JVM opened.
    */
   static InputStream standardInput() {
     try {
@@ -69,7 +72,7 @@ final class ValueInput {
         throw unreadable("it is closed");
       }
     } catch (IOException e) {
-      // A pipe, or no /proc.
+      // Standard input is a pipe, or the system has no /proc.
     }
     return System.in;
   }

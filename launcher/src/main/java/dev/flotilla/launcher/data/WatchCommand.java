@@ -20,6 +20,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla watch}, which prints the changes to the keys with a prefix. The
+ * command watches one of the cluster's two separate sets of keys: the etcd-compatible keyspace, or
+ * the main, sharded keyspace.
+ */
 @Command(
     name = "watch",
     description = {
@@ -88,11 +93,12 @@ public final class WatchCommand implements Callable<Integer> {
         changes.stream().limit(wanted).forEach(this::print);
         printed += wanted;
         if (terminal.out().checkError()) {
-          break; // the output is closed
+          break; // Standard output is closed.
         }
       }
     } catch (NotAppliedException e) {
-      if (!Thread.currentThread().isInterrupted()) { // in the shell, Ctrl-C is the normal end
+      // In flotilla shell, Ctrl-C interrupts the thread and is the normal way to end a watch.
+      if (!Thread.currentThread().isInterrupted()) {
         throw e;
       }
     }

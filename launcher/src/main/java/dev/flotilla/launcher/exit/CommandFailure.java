@@ -5,8 +5,8 @@ import dev.flotilla.transfer.TransferException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A failure that is reported without a stack trace: the message says what is wrong, the advice what
- * to do next.
+ * A command's failure that is reported to the user without a stack trace. The message says what is
+ * wrong, and the advice says what to do next.
  */
 public class CommandFailure extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -14,9 +14,7 @@ public class CommandFailure extends RuntimeException {
   private final int exitCode;
   private final String advice;
 
-  /**
-   * @param advice what to do next; may be empty
-   */
+  /** Creates a failure. The advice may be empty. */
   public CommandFailure(int exitCode, String message, String advice) {
     this(exitCode, message, advice, null);
   }
@@ -27,7 +25,7 @@ public class CommandFailure extends RuntimeException {
     this.advice = advice;
   }
 
-  /** A server's failure, with the exit code of its reason. */
+  /** Converts a server's failure, choosing the exit code from the failure's reason. */
   public static CommandFailure of(ServerException failure) {
     int exitCode =
         switch (failure.reason()) {
@@ -83,7 +81,7 @@ public class CommandFailure extends RuntimeException {
     return advice;
   }
 
-  /** The message, or the class name when there is none. */
+  /** Returns the message, or the class name if there is no message. */
   public final String text() {
     String message = getMessage();
     return message == null ? getClass().getSimpleName() : message;

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.exit;
 
-/** Exit codes of the command. Scripts rely on these numbers. */
+/** The exit codes of the {@code flotilla} command. Scripts rely on these numbers. */
 public final class ExitCode {
   private ExitCode() {}
 
@@ -22,7 +22,7 @@ public final class ExitCode {
   /** Shells and the JVM report a signal as 128 plus its number. */
   private static final int SIGNAL_BASE = 128;
 
-  /** How a process ended, as in {@code was killed (signal 9)}. */
+  /** Describes a process's exit status, as in {@code was killed (signal 9)}. */
   public static String describe(int status) {
     return switch (status) {
       case -1 -> "ended";

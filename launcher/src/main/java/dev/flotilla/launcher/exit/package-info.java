@@ -1,4 +1,4 @@
-/** How a command ends: its exit codes and its errors. */
+/** Exit codes and error reporting for the command line. */
 @NullMarked
 package dev.flotilla.launcher.exit;
 

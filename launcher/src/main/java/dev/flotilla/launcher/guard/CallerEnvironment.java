@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The environment with which the user called {@code flotilla}. The start script changes variables
- * such as {@code JAVA_HOME} and {@code LC_ALL}, so it first saves each entry {@code NAME=VALUE} in
- * a variable {@code FLOTILLA_CALLER_N}.
+ * Restores the environment in which the user called {@code flotilla}, for the command that the
+ * guard (the watchdog JVM of {@code flotilla lock}) runs. The start script changes variables such
+ * as {@code JAVA_HOME} and {@code LC_ALL}, so it first saves each entry {@code NAME=VALUE} in a
+ * variable {@code FLOTILLA_CALLER_N}.
  */
 final class CallerEnvironment {
   static final String TOKEN = "FLOTILLA_FENCING_TOKEN";
@@ -15,7 +16,10 @@ final class CallerEnvironment {
 
   private CallerEnvironment() {}
 
-  /** Keeps the caller's options for Java from the guard's JVM, if the command gets them back. */
+  /**
+   * Removes the user's JVM options so that they do not affect the guard, provided that they were
+   * saved and can be restored for the command.
+   */
   static void removeJavaOptions(Map<String, String> environment) {
     if (environment.containsKey(SAVED + "COUNT")) {
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
@@ -23,7 +27,10 @@ final class CallerEnvironment {
     }
   }
 
-  /** Keeps the fencing token. Changes nothing if Flotilla was started without the script. */
+  /**
+   * Replaces the environment with the saved one, plus the fencing token. Changes nothing if
+   * Flotilla was started without the script.
+   */
   static void restore(Map<String, String> environment) {
     if (!environment.containsKey(SAVED + "COUNT")) {
       return;
@@ -36,7 +43,8 @@ final class CallerEnvironment {
       }
     }
     original.put(TOKEN, environment.getOrDefault(TOKEN, ""));
-    // Entries that are not touched keep their bytes, also those that are not UTF-8.
+    // Change only the entries that differ, because untouched entries keep their raw bytes even if
+    // those are not UTF-8.
     environment.keySet().removeIf(name -> !original.containsKey(name));
     original.forEach((name, value) -> {
       if (!value.equals(environment.get(name))) {

@@ -10,14 +10,20 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import sun.misc.Signal;
 
-/** The process that runs the command. It uses only the JDK, so that it starts quickly. */
+/**
+ * The watchdog process that runs the command of {@code flotilla lock} or {@code flotilla elect}.
+ * The holder (the process that holds the lock) sends the lease's deadline after each renewal, and
+ * the guard terminates the command before that deadline or when the holder exits. This class uses
+ * only the JDK, so that it starts quickly. All times are in nanoseconds.
+ */
 public final class Guard {
-  /** The command gets SIGTERM this long before the lease ends, and SIGKILL a second before. */
+  /** How long before the lease expires the command receives SIGTERM. */
   private static final long TERMINATE_MARGIN = Duration.ofMillis(2_500).toNanos();
 
+  /** How long before the lease expires the command receives SIGKILL. */
   private static final long KILL_MARGIN = Duration.ofSeconds(1).toNanos();
 
-  /** The time between SIGTERM and SIGKILL while the lease is renewed. */
+  /** The time between SIGTERM and SIGKILL, provided that the lease is still being renewed. */
   private static final long GRACE = Duration.ofSeconds(10).toNanos();
 
   private static final long STOPPING_POLL = Duration.ofMillis(10).toNanos();
@@ -34,7 +40,7 @@ public final class Guard {
     this.holder = holder;
   }
 
-  /** The arguments are the holder's socket, then the command. */
+  /** Runs the guard. The arguments are the path of the holder's socket, followed by the command. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(arguments[0]));
     Guard guard = new Guard(new LineChannel(socket));
@@ -43,13 +49,13 @@ public final class Guard {
     }
     Thread.ofPlatform().daemon().start(guard::listen);
     guard.holder.send(guard.run(List.of(arguments).subList(1, arguments.length)));
-    // An orderly exit would wait for the thread that reads the socket.
+    // A normal exit would wait for the thread that reads the socket.
     Runtime.getRuntime().halt(0);
   }
 
   private void listen() {
     holder.forEachLine(this::post);
-    post("stop"); // the holder is gone
+    post("stop"); // The holder has disconnected.
   }
 
   private void post(String event) {
@@ -60,11 +66,11 @@ public final class Guard {
     }
   }
 
-  /** Returns the last line for the holder. */
+  /** Runs the command, and returns the final status line to send to the holder. */
   private String run(List<String> command) throws InterruptedException {
     ProcessTree tree = new ProcessTree();
     while (!mustStop && (!hasDeadline || timeLeft() <= TERMINATE_MARGIN)) {
-      awaitEvents(GRACE); // a renewal, or the news that the lease has ended
+      awaitEvents(GRACE); // Waits for a lease renewal or a request to stop.
     }
     if (mustStop) {
       return mustKill ? "expired" : "ended " + TERMINATED;

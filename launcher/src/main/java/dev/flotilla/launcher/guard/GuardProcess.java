@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The holder's side of a {@link Guard}. */
+/**
+ * Starts and controls a {@link Guard}, the watchdog process that runs a command and terminates it
+ * before a lock's lease expires. This class runs in the process that holds the lock.
+ */
 public final class GuardProcess {
   private static final List<String> JVM_OPTIONS =
       List.of(
@@ -27,14 +30,20 @@ public final class GuardProcess {
           "-Xlog:disable",
           "-XX:+DisplayVMOutputToStderr");
 
-  /** Smaller moves of the deadline come from reading the clock twice, not from a renewal. */
+  /**
+   * The smallest deadline change that counts as a renewal. Smaller changes are jitter from reading
+   * the clock twice.
+   */
   private static final long MIN_RENEWAL_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** How the command ended. By then none of its processes is alive. */
+  /**
+   * The outcome of the command, which is reported only when none of the command's processes is
+   * alive.
+   */
   public sealed interface End {
     record Exited(int code) implements End {}
 
-    /** It was stopped because the lease was about to end, or had ended. */
+    /** The command was stopped because the lease had expired or was about to expire. */
     record Expired() implements End {}
 
     record Failed(String message) implements End {}
@@ -51,9 +60,10 @@ public final class GuardProcess {
     this.channel = channel;
   }
 
-  /** Starts the guard. It starts the command after the first {@link #extend}. */
+  /** Starts the guard, which starts the command after the first call to {@link #extend}. */
   public static GuardProcess start(List<String> command, long token) throws IOException {
-    Path folder = Files.createTempDirectory("flotilla-"); // only this user can enter it
+    // The directory is accessible only to this user.
+    Path folder = Files.createTempDirectory("flotilla-");
     Path socket = folder.resolve("guard");
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       server.bind(UnixDomainSocketAddress.of(socket));
@@ -61,7 +71,8 @@ public final class GuardProcess {
       builder.environment().put(CallerEnvironment.TOKEN, Long.toString(token));
       CallerEnvironment.removeJavaOptions(builder.environment());
       Process guard = builder.start();
-      var _ = guard.onExit().thenRun(() -> close(server)); // ends the wait below
+      // Unblocks accept() if the guard exits without connecting.
+      var _ = guard.onExit().thenRun(() -> close(server));
       GuardProcess started = new GuardProcess(guard, new LineChannel(server.accept()));
       Thread.ofVirtual().start(started::listen);
       return started;
@@ -75,7 +86,7 @@ public final class GuardProcess {
     try {
       server.close();
     } catch (IOException e) {
-      // It has no data to lose.
+      // A listening socket has no data to lose.
     }
   }
 
@@ -119,9 +130,13 @@ public final class GuardProcess {
         .forEach(ProcessHandle::destroyForcibly);
   }
 
-  /** Tells the guard when the lease ends, if that has changed. Call it often, from one thread. */
+  /**
+   * Sends the lease's deadline to the guard if the lease was renewed. Must be called frequently,
+   * from a single thread.
+   */
   public void extend(Supplier<Duration> timeLeft) {
-    // The clock is read first: a pause in between then makes the deadline earlier, never later.
+    // Read the clock before the remaining time, so that a pause between the two makes the deadline
+    // earlier, never later.
     long now = System.nanoTime();
     Duration left = timeLeft.get();
     long deadline = now + left.toNanos();
@@ -132,7 +147,7 @@ public final class GuardProcess {
     }
   }
 
-  /** SIGTERM now, SIGKILL later. */
+  /** Requests the guard to send the command SIGTERM, followed by SIGKILL after a grace period. */
   public void stop() {
     channel.send("stop");
   }
@@ -140,7 +155,7 @@ public final class GuardProcess {
   public void kill() {
     channel.send("kill");
     if (!end.isDone()) {
-      killKnownProcesses(); // the guard may be paused
+      killKnownProcesses(); // The guard may be paused and unable to react.
     }
   }
 

@@ -8,18 +8,21 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
-/** The connection between holder and guard. Each learns of the other's end when the lines end. */
+/**
+ * A line-based connection between the process that holds a lock and its watchdog process, the
+ * {@link Guard}. Each side detects the other's exit as the end of the stream.
+ */
 record LineChannel(SocketChannel socket) {
   synchronized void send(String line) {
     try {
       socket.write(
           ByteBuffer.wrap((line.replace('\n', ' ') + "\n").getBytes(StandardCharsets.UTF_8)));
     } catch (IOException e) {
-      // The other side is gone, which forEachLine reports.
+      // The peer has disconnected, which forEachLine detects.
     }
   }
 
-  /** Returns when the other side is gone. */
+  /** Passes each received line to the action, and returns when the peer disconnects. */
   void forEachLine(Consumer<String> action) {
     try (BufferedReader lines =
         new BufferedReader(Channels.newReader(socket, StandardCharsets.UTF_8))) {
@@ -27,7 +30,7 @@ record LineChannel(SocketChannel socket) {
         action.accept(line);
       }
     } catch (IOException e) {
-      // A reset means the same as the end of the input.
+      // A connection reset is equivalent to the end of the stream.
     }
   }
 }

@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A command and all the processes that it starts.
+ * Tracks and signals a command and all the processes that the command starts.
  *
- * <p>On Linux this process becomes a subreaper: a process whose parent ends becomes its child, so
- * not even a daemon leaves the tree. Other systems have no such call, and a process whose parent
- * has ended before the stop is not found there.
+ * <p>On Linux this process becomes a subreaper: it adopts orphaned descendants, so not even a
+ * daemon leaves the tree. Other systems have no such call, so a process that was orphaned before
+ * the tree is signalled is not found there.
  */
 final class ProcessTree {
   private static final boolean IS_LINUX = System.getProperty("os.name").equals("Linux");
@@ -24,7 +24,10 @@ final class ProcessTree {
   private static final int WNOHANG = 1;
   private static final int ANY_CHILD = -1;
 
-  /** One signature for all calls, because linking each signature slows the start. */
+  /**
+   * The downcall handle for all C functions. The functions share one signature, because linking
+   * each additional signature slows startup.
+   */
   private static final MethodHandle CALL = link();
 
   /** The processes that got a signal and may still be alive. */
@@ -37,8 +40,9 @@ final class ProcessTree {
   }
 
   /**
-   * Starts the command in the caller's process group, so that it can use the terminal. Then leaves
-   * that group, so that a signal to all of it, such as Ctrl-Z, spares this process.
+   * Starts the command in the caller's process group, so that the command can use the terminal.
+   * This process then leaves the group, so that it is unaffected by signals to the whole group,
+   * such as Ctrl-Z.
    */
   Process start(ProcessBuilder command) throws IOException {
     Process process = command.start();
@@ -46,7 +50,7 @@ final class ProcessTree {
     return process;
   }
 
-  /** Removes the adopted processes that have ended. The JDK does that for the command itself. */
+  /** Reaps the adopted processes that have exited. The JDK reaps the command's own process. */
   void reapOrphans(Process command) {
     ProcessHandle.current()
         .children()
@@ -64,7 +68,8 @@ final class ProcessTree {
     if (command.isAlive()) {
       return false;
     }
-    // A list of processes can miss one that is just forking. The kernel's answer cannot.
+    // A process listing can miss a process that is being forked, whereas waitpid fails only if no
+    // child is left.
     int reaped;
     do {
       reaped = call("waitpid", ANY_CHILD, 0, WNOHANG);

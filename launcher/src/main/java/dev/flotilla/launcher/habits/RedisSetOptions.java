@@ -5,12 +5,16 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Those options of Redis's SET for which Flotilla's own commands have a word.
+ * The options of the Redis SET command that have an equivalent in Flotilla's command line: EX, PX,
+ * NX and XX.
  *
- * @param ttl with its unit; empty = none
+ * @param ttl the TTL with its unit, such as {@code 30s}, or an empty string if there is none
  */
 public record RedisSetOptions(String ttl, boolean ifAbsent, boolean ifPresent) {
-  /** Empty if one of the words is no such option. */
+  /**
+   * Parses the arguments that follow SET's value. Returns empty if any argument is not a supported
+   * option.
+   */
   public static Optional<RedisSetOptions> parse(List<String> words) {
     String ttl = "";
     boolean ifAbsent = false;

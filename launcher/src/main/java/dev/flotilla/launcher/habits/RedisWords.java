@@ -5,7 +5,11 @@ import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
 import java.util.List;
 
-/** The names of Redis's commands. The table is built only once a line has been refused. */
+/**
+ * Recognises the names of Redis commands, for hints in error messages. This class is initialized
+ * only after an input line has been rejected, so valid input does not pay for building the command
+ * table.
+ */
 public final class RedisWords {
   public static final String USE_THE_PORT = "send it to the Redis port, as with redis-cli";
 

@@ -1,4 +1,7 @@
-/** Recognises what people type out of habit from Redis, so that a message can say what fits. */
+/**
+ * Usage hints for Redis users: recognises Redis commands and options in command-line input, so that
+ * error messages can suggest the Flotilla equivalent.
+ */
 @NullMarked
 package dev.flotilla.launcher.habits;
 

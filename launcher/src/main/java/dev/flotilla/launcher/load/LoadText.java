@@ -7,7 +7,10 @@ import dev.flotilla.text.OneLine;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Figures and names of the load. Callers choose the names, so none may control the terminal. */
+/**
+ * Formats numbers and names for {@code flotilla top} and {@code flotilla slow}. Clients choose the
+ * names, so control characters are kept from reaching the terminal.
+ */
 final class LoadText {
   private static final int MAX_NAME_CHARS = 60;
 
@@ -24,7 +27,10 @@ final class LoadText {
     return shortened(OneLine.printable(text));
   }
 
-  /** Long names mostly differ at their end. The whole name is in {@code -o json}. */
+  /**
+   * Abbreviates a long name in the middle, because long names mostly differ at the end. The output
+   * of {@code -o json} has the full name.
+   */
   private static String shortened(String text) {
     if (text.codePointCount(0, text.length()) <= MAX_NAME_CHARS) {
       return text;

@@ -19,7 +19,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla slow}. */
+/**
+ * Implements {@code flotilla slow}, which shows and configures the cluster-wide log of slow
+ * operations, similar to the Redis SLOWLOG. Each entry breaks an operation's latency down into
+ * phases, which the report calls parts.
+ */
 @Command(
     name = "slow",
     description = {

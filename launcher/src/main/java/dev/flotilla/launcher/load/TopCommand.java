@@ -19,7 +19,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla top}. */
+/**
+ * Implements {@code flotilla top}, which shows the busiest keys, commands, scripts and users across
+ * all balancers.
+ */
 @Command(
     name = "top",
     description = {
@@ -69,7 +72,10 @@ public final class TopCommand implements Callable<Integer> {
     }
   }
 
-  /** A balancer that restarts during an incident does not end the display. */
+  /**
+   * Fetches and formats the next report. Returns a failure as text, so that a balancer restart
+   * during an incident does not end the display.
+   */
   private String nextPage(LoadApi api) {
     try {
       return text(terminal, api.top(limit));
@@ -130,7 +136,10 @@ public final class TopCommand implements Callable<Integer> {
     }
   }
 
-  /** The figures come first and have fixed widths, so that those of all tables line up. */
+  /**
+   * Creates a table of rates. The numeric columns come first and have fixed widths, so that all
+   * tables line up.
+   */
   private static Table table(String title, String last) {
     return new Table(
         ">  CALLS/S", "> WRITES/S", "> ERRORS/S", ">  BYTES/S", ">MEAN TIME", title, last);

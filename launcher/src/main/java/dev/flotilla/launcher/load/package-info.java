@@ -1,4 +1,7 @@
-/** The commands that show what callers ask of the cluster. */
+/**
+ * Workload monitoring commands: {@code flotilla top} for the current client load, and {@code
+ * flotilla slow} for the slow operation log.
+ */
 @NullMarked
 package dev.flotilla.launcher.load;
 

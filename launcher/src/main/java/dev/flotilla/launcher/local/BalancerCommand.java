@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla balancer}: one balancer in this process. */
+/** Implements {@code flotilla balancer}, which runs one balancer in this process. */
 @Command(
     name = "balancer",
     description = {
@@ -54,7 +54,7 @@ public final class BalancerCommand implements Callable<Integer> {
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
-  @SuppressWarnings("UnusedVariable") // the start script has read it
+  @SuppressWarnings("UnusedVariable") // Only the start script reads this option.
   @Mixin
   private MemoryOption memory = new MemoryOption();
 
@@ -144,8 +144,8 @@ public final class BalancerCommand implements Callable<Integer> {
   }
 
   /**
-   * Several balancers may share a log directory, so only the cluster file's own one uses the plain
-   * name.
+   * Returns the name of this balancer's log. Several balancers may share a log directory, so only
+   * the cluster file's default balancer uses the plain name {@code balancer}.
    */
   private String logName(ClusterConfig.Balancer self) {
     if (self.name() != null && !supervised) {
@@ -165,7 +165,10 @@ public final class BalancerCommand implements Callable<Integer> {
     };
   }
 
-  /** Only the balancers of {@code flotilla up}'s cluster open a Redis port without being asked. */
+  /**
+   * Checks the Redis ports and returns the configuration to run with. Only the balancers of a
+   * {@code flotilla up} cluster open a Redis port that is not explicitly configured.
+   */
   private ClusterConfig withRedis(ClusterConfig cluster, Overrides overrides)
       throws InterruptedException {
     Preflight.requireProtected(cluster, LocalRedis.address(cluster));

@@ -17,6 +17,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
+/**
+ * Implements {@code flotilla chaos}, which injects faults into the nodes of a local cluster. Each
+ * fault has a subcommand.
+ */
 @Command(
     name = "chaos",
     synopsisSubcommandLabel = "ACTION",

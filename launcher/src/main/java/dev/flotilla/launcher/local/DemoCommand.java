@@ -20,6 +20,10 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
+/**
+ * Implements {@code flotilla demo}, which starts a temporary local cluster and runs the {@link
+ * DemoTour} against it.
+ */
 @Command(
     name = "demo",
     description = {
@@ -93,7 +97,7 @@ public final class DemoCommand implements Callable<Integer> {
             List.of(
                 script,
                 "up",
-                "--supervised", // ends with this process
+                "--supervised", // The cluster then exits with this process.
                 "--processes",
                 "--enable-chaos",
                 "--output",
@@ -103,7 +107,8 @@ public final class DemoCommand implements Callable<Integer> {
                 "--base-port",
                 Integer.toString(basePort)));
     Process launcher = builder.redirectErrorStream(false).redirectError(errors.toFile()).start();
-    // The launcher prints one line when it is ready, and ends without one when it cannot start.
+    // flotilla up prints one line when the cluster is ready, and exits without output if it cannot
+    // start.
     if (launcher.inputReader(StandardCharsets.UTF_8).readLine() == null) {
       throw notStarted(Files.readString(errors));
     }

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Clients that count without pause, so that a lost or doubled write shows in the sums. */
+/**
+ * The background load of {@code flotilla demo}. Client threads increment counters continuously, so
+ * that a lost or duplicated write shows in the counters' sum.
+ */
 final class DemoLoad implements AutoCloseable {
   private static final int CLIENTS = 4;
   private static final int COUNTERS = 100;
@@ -19,7 +22,9 @@ final class DemoLoad implements AutoCloseable {
   private volatile boolean running = true;
 
   /**
-   * @param counted the sum of all counters, read afterwards
+   * The totals of a run.
+   *
+   * @param counted the sum of all counters, read after the clients have stopped
    */
   record Result(long requests, long failed, long counted) {}
 

@@ -31,7 +31,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** The steps of the tour. Each shows the command that does the same. */
+/**
+ * The steps of {@code flotilla demo}: write keys, kill a leader, verify the data, and add a group
+ * under load. Each step prints the equivalent command.
+ */
 final class DemoTour {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration HASH_TIMEOUT = Duration.ofSeconds(35);
@@ -48,7 +51,8 @@ final class DemoTour {
   private int step;
 
   /**
-   * @param directory of a running cluster with one process per node
+   * Creates a tour of the cluster that is running in the given data directory, with one process per
+   * node.
    */
   DemoTour(Terminal terminal, Path directory) {
     this.terminal = terminal;
@@ -68,11 +72,15 @@ final class DemoTour {
   /**
    * The results of the tour.
    *
+   * @param keys the number of keys written
+   * @param found the number of keys read back intact after the failover
    * @param group the group whose leader was killed
-   * @param nextLeader the group's leader after that
-   * @param writeMillis for all keys, one after the other
-   * @param nextWriteMillis from the kill to the response of the next write to the group
-   * @param caughtUpMillis from the restart of the killed node until it caught up
+   * @param killed the name of the killed node
+   * @param nextLeader the group's leader after the failover
+   * @param writeMillis the time taken to write all keys sequentially
+   * @param nextWriteMillis the time from the kill until the next write to the group was
+   *     acknowledged
+   * @param caughtUpMillis the time from the restart of the killed node until it had caught up
    */
   record Findings(
       int keys,
@@ -87,8 +95,10 @@ final class DemoTour {
       Growth growth) {}
 
   /**
-   * @param slots that moved to the new group
-   * @param requests sent meanwhile
+   * The results of adding a group under load.
+   *
+   * @param slots the number of slots that migrated to the new group
+   * @param requests the number of requests sent during the migration
    */
   record Growth(String group, int slots, long millis, long requests, long failed) {}
 

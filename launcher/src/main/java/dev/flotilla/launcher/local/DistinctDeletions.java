@@ -7,12 +7,15 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.function.Predicate;
 
-/** Passes one audit line per mass deletion, which the balancer and every node have logged. */
+/**
+ * A log filter that removes duplicate audit events of a mass deletion (a flush, prefix delete or
+ * range delete), which the balancer and every node each log. All other lines pass.
+ */
 final class DistinctDeletions implements Predicate<String> {
   private static final String MARK = "\"event\":\"" + MassDeletions.EVENT + "\"";
   private static final int MAX_REMEMBERED = 20_000;
 
-  /** The first line of each deletion, by its time and text. */
+  /** The first line seen for each deletion, keyed by the event's time and text. */
   private final SequencedMap<String, String> firstLines = new LinkedHashMap<>();
 
   @Override

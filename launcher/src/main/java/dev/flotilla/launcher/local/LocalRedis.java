@@ -12,17 +12,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redis port of a balancer of a local cluster. One that was asked for must be free. Otherwise
- * it follows the HTTP port, and stays closed if it is taken, because many machines run Redis.
+ * The choice of the Redis port for a local cluster's balancer. An explicitly configured port must
+ * be free. Otherwise the port is derived from the HTTP port, and a conflict only disables the Redis
+ * API, because many machines already run Redis.
  *
- * @param config the cluster with the port that was chosen, or with none
- * @param problem why the port stays closed; null if it is open or not wanted
+ * @param config the cluster configuration with the chosen port, if any
+ * @param problem why the port cannot be opened, or null if it can be or is not wanted
  */
 record LocalRedis(ClusterConfig config, @Nullable String problem) {
   static final String KEY = "balancer.redis";
 
   /**
-   * @throws dev.flotilla.launcher.exit.CommandFailure when a port that was asked for is taken
+   * Chooses the Redis port.
+   *
+   * @throws dev.flotilla.launcher.exit.CommandFailure if an explicitly configured port is in use
    */
   static LocalRedis choose(ClusterConfig config, Overrides overrides) {
     Optional<Endpoint> usual = LocalLayout.redisBeside(config.balancer().listen().port());
@@ -45,7 +48,10 @@ record LocalRedis(ClusterConfig config, @Nullable String problem) {
                 .formatted(address.port(), holder.get(), KEY));
   }
 
-  /** The addresses to bind, by their keys; also those for stale reads and for Sentinel. */
+  /**
+   * Returns the listen addresses of all Redis ports, including those for stale reads and Sentinel,
+   * keyed by setting name.
+   */
   static Map<String, HostPort> address(ClusterConfig config) {
     Map<String, HostPort> addresses = new LinkedHashMap<>();
     config.redisPorts().forEach((key, port) -> addresses.put(key, port.listen()));

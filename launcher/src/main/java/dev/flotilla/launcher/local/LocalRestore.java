@@ -27,8 +27,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /**
- * {@code flotilla up --restore}. It runs {@code flotilla restore} as a process of its own, so that
- * the JVM of the nodes loads neither the S3 nor the encryption library.
+ * Implements the {@code --restore} option of {@code flotilla up}. Runs {@code flotilla restore} in
+ * a child process, so that the nodes' JVM loads neither the S3 library nor the encryption library.
  */
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
@@ -50,11 +50,12 @@ final class LocalRestore {
   }
 
   /**
-   * Checks the options, the directory and the backup, and changes nothing.
+   * Validates the options, the data directory and the backup, without changing anything.
    *
-   * @param replacement the limits of the cluster that is about to replace the directory's data;
-   *     null without {@code --fresh}
-   * @return what the new cluster needs; null without {@code --restore}
+   * @param replacement the size limits of the cluster that is about to replace the directory's
+   *     data, or null without {@code --fresh}
+   * @return the backup's cluster id and the names of its etcd-compatible keyspaces, or null without
+   *     {@code --restore}
    */
   DataDirectory.@Nullable Restoring check(
       DataDirectory directory, Tuning.@Nullable Limits replacement)
@@ -79,7 +80,8 @@ final class LocalRestore {
           "Nothing was changed: %s is not empty, but holds a cluster.".formatted(directory.path()),
           "Start that one without --restore, choose another --data-dir, or delete it with --fresh.");
     }
-    // The cluster that is about to be deleted may be the last whole copy.
+    // If a cluster is about to be deleted, read the whole backup first: that cluster may be the
+    // last intact copy of the data.
     return describe(
         replacement != null && hasCluster && !interrupted
             ? command(
@@ -95,7 +97,7 @@ final class LocalRestore {
   private DataDirectory.Restoring describe(ProcessBuilder command)
       throws IOException, InterruptedException {
     Process process = command.start();
-    // Any number of warnings may precede the answer, which is the last line.
+    // Any number of warnings may precede the result, which is the last line.
     Deque<String> lines = new ArrayDeque<>(List.of(""));
     process
         .inputReader(StandardCharsets.UTF_8)
@@ -124,11 +126,11 @@ final class LocalRestore {
   }
 
   /**
-   * Restores into the nodes, which are starting.
+   * Restores the backup into the nodes, which are starting up.
    *
-   * @param limits those that the nodes run with
-   * @param quiet whether only problems are printed
-   * @return false when it was cancelled
+   * @param limits the size limits that the nodes run with
+   * @param quiet whether to print only warnings and errors
+   * @return false if the restore was cancelled
    */
   boolean run(
       DataDirectory directory,
@@ -147,7 +149,7 @@ final class LocalRestore {
                 "--override=limits.value-bytes=" + Objects.toString(limits.valueBytes(), ""),
                 "--override=limits.mailbox-bytes=" + limits.mailboxBytes(),
                 "--timeout=3m",
-                "--open") // as every new cluster of flotilla up is
+                "--open") // Every new cluster of flotilla up starts without access control.
             .redirectErrorStream(false)
             .redirectError(Redirect.INHERIT)
             .redirectOutput(quiet ? Redirect.DISCARD : Redirect.INHERIT)
@@ -159,7 +161,7 @@ final class LocalRestore {
         }
       }
     } finally {
-      // On SIGTERM it deletes the data that it has decrypted.
+      // Try SIGTERM first, which lets the child delete the data that it has decrypted.
       process.destroy();
       if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();

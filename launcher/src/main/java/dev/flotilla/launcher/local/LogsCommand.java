@@ -28,6 +28,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
+/**
+ * Implements {@code flotilla logs}, which prints and optionally follows the logs of this machine's
+ * processes, merged by time.
+ */
 @Command(
     name = "logs",
     description = {
@@ -85,7 +89,9 @@ public final class LogsCommand implements Callable<Integer> {
   }
 
   /**
-   * @param stopping called when following begins; its result says whether to stop
+   * Creates the command with replaceable dependencies, for tests.
+   *
+   * @param stopping called once when following begins, to obtain the check for whether to stop
    */
   LogsCommand(Terminal terminal, Poller.Sleeper sleeper, Supplier<BooleanSupplier> stopping) {
     this.terminal = terminal;
@@ -124,7 +130,7 @@ public final class LogsCommand implements Callable<Integer> {
       List<LogLine> newLines = session.poll();
       print(session, newLines);
       if (terminal.out().checkError()) {
-        return; // the reader has gone, as in logs -f | head
+        return; // The reader has closed the pipe, as in "logs -f | head".
       }
       if (newLines.isEmpty()) {
         sleeper.sleep(POLL_MILLIS);
@@ -168,7 +174,8 @@ public final class LogsCommand implements Callable<Integer> {
   }
 
   /**
-   * An audit event as time, node, group, kind and text. Returns a line that is no event unchanged.
+   * Formats an audit event as time, node, group, kind and text. Returns the line unchanged if it is
+   * not an audit event.
    */
   static String auditText(String line) {
     JsonNode event =

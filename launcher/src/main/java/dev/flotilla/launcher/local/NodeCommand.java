@@ -41,7 +41,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla node}: one node in this process. */
+/**
+ * Implements {@code flotilla node}, which runs one node in this process until a signal arrives or
+ * the cluster removes or rejects the node.
+ */
 @Command(
     name = "node",
     description = {
@@ -78,7 +81,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
-  @SuppressWarnings("UnusedVariable") // the start script has read it
+  @SuppressWarnings("UnusedVariable") // Only the start script reads this option.
   @Mixin
   private MemoryOption memory = new MemoryOption();
 
@@ -135,7 +138,7 @@ public final class NodeCommand implements Callable<Integer> {
       description = "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
-  /** The earlier spelling of {@code --set bootstrap=true}. */
+  /** A legacy alias of {@code --set bootstrap=true}. */
   @Option(names = "--bootstrap", hidden = true)
   private boolean bootstrap;
 
@@ -161,7 +164,8 @@ public final class NodeCommand implements Callable<Integer> {
   }
 
   /**
-   * The address flags describe a new node. A node that the cluster file names keeps its addresses.
+   * Warns about address options that have no effect. The options apply only to a new node; a node
+   * that is listed in the cluster file keeps the file's addresses.
    */
   private void warnOfIgnoredAddresses(ClusterConfig.Node self) {
     if (address("--grpc", grpc)
@@ -209,7 +213,8 @@ public final class NodeCommand implements Callable<Integer> {
             zone == null ? "" : zone);
     ClusterConfig cluster = ClusterYaml.read(clusterOption.configFile(), overrides);
     boolean inFile = cluster.node(self).isPresent();
-    // Elsewhere a bare name that the file lacks is more likely a typing error than a new node.
+    // Outside a flotilla up cluster, an unknown name without any join option is more likely a typo
+    // than a new node, unless the node has registered before.
     boolean isNew =
         !inFile
             && cluster.node("n" + self).isEmpty()
@@ -314,7 +319,10 @@ public final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  /** Whether the node belongs to a cluster of {@code flotilla up}, which maintains its file. */
+  /**
+   * Returns whether the node belongs to a cluster whose cluster file is managed by {@code flotilla
+   * up}.
+   */
   private boolean isLocal() {
     return clusterOption
         .file()
@@ -336,7 +344,8 @@ public final class NodeCommand implements Callable<Integer> {
     List<String> names = cluster.nodes().stream().map(ClusterConfig.Node::name).toList();
     return cluster
         .node(wanted)
-        .or(() -> cluster.node("n" + wanted)) // by its id in a list of peers
+        // In a plain list of peers, a node is identified by its number.
+        .or(() -> cluster.node("n" + wanted))
         .orElseThrow(() ->
             CommandFailure.badConfiguration(
                 "%s has no node %s%s."

@@ -18,9 +18,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code up} and {@code start} print about a running cluster. */
+/**
+ * Prints the summary that {@code flotilla up} and {@code flotilla start} show when the cluster is
+ * ready: the nodes, the addresses and example commands.
+ */
 final class ReadyScreen {
-  /** For a node with more groups than this, the table shows counts instead of names. */
+  /**
+   * The maximum number of groups that are listed for a node. With more groups, the table shows
+   * counts instead.
+   */
   private static final int MAX_NAMED = 4;
 
   private final ProcessFile file;
@@ -36,8 +42,10 @@ final class ReadyScreen {
   }
 
   /**
-   * @param headline as in {@code Ready in 5.0 s}
-   * @param view the source of the nodes' roles; null = omit roles
+   * Prints the summary as text.
+   *
+   * @param headline a status such as {@code Ready in 5.0 s}
+   * @param view the source of the nodes' roles, or null to omit the roles
    */
   void print(Terminal terminal, String headline, @Nullable ClusterView view) {
     terminal.line(table(terminal, view).text(terminal));
@@ -75,7 +83,7 @@ final class ReadyScreen {
         + (file.adminFiles().isPresent() ? " --tls" + certificates() : "");
   }
 
-  /** An example command for the etcd API. Uses curl if etcdctl is not installed. */
+  /** Returns an example command for the etcd API, which uses curl if etcdctl is not installed. */
   private String etcdCall(String address) {
     return StartScript.isOnPath("etcdctl")
         ? "etcdctl"
@@ -89,12 +97,14 @@ final class ReadyScreen {
             + "/v3/kv/put";
   }
 
-  /** {@code curl}, with the admin certificate's options if the cluster uses TLS. */
+  /**
+   * Returns the {@code curl} command, with the admin certificate's options if the cluster uses TLS.
+   */
   String curl() {
     return "curl" + certificates();
   }
 
-  /** The TLS options, which are the same for curl, etcdctl and redis-cli. */
+  /** Returns the TLS options, which are the same for curl, etcdctl and redis-cli. */
   private String certificates() {
     return file.adminFiles()
         .map(files ->
@@ -124,7 +134,10 @@ final class ReadyScreen {
     return node.group().isEmpty() ? List.of() : List.of(node.group().split(","));
   }
 
-  /** Groups come and go while the cluster runs, so the view knows them better than the file. */
+  /**
+   * Returns a node's groups from the live view, which is more current than {@code cluster.json}
+   * because groups can be added and removed at runtime.
+   */
   private static List<String> groups(ClusterView view, int node) {
     return view.groups().stream()
         .filter(group ->
@@ -134,7 +147,7 @@ final class ReadyScreen {
         .toList();
   }
 
-  /** The node's roles as a table cell. */
+  /** Returns the node's Raft roles as a table cell. */
   private static Object roles(Terminal terminal, ClusterView view, int node) {
     List<ClusterView.State> states =
         view.groups().stream()
@@ -157,7 +170,9 @@ final class ReadyScreen {
   }
 
   /**
-   * @param readyMillis since the command began
+   * Returns the summary for JSON output.
+   *
+   * @param readyMillis the time from the start of the command until the cluster was ready
    */
   Map<String, @Nullable Object> document(long readyMillis) {
     return Json.object(

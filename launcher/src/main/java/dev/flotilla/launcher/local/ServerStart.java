@@ -16,19 +16,18 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The first steps of every server process. */
+/** The startup steps that all server commands share. */
 final class ServerStart {
   private ServerStart() {}
 
   /**
    * Starts logging, warns about unknown environment variables and a world-readable directory, and
-   * installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default level INFO.
+   * installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default log level INFO.
    *
-   * @param directory where the process writes
-   * @param log the name of the log
+   * @param directory the directory that the process writes to
    * @param toOutput whether FLOTILLA_LOG_OUTPUT=true copies the log to standard output
-   * @param supervised whether the process ends with its supervisor, which holds the other end of
-   *     its standard input
+   * @param supervised whether the process exits with its supervisor, which holds the other end of
+   *     the standard input pipe
    */
   static StopSignals begin(
       Terminal terminal,
@@ -67,7 +66,10 @@ final class ServerStart {
     return signals;
   }
 
-  /** A wrong value is no reason to keep a server from starting. */
+  /**
+   * Parses FLOTILLA_LOG_OUTPUT. An invalid value only causes a warning, because it should not
+   * prevent a server from starting.
+   */
   static boolean wantsLogOutput(@Nullable String variable, Terminal terminal) {
     try {
       return variable != null && !variable.isBlank() && Booleans.parse(variable);
@@ -78,7 +80,8 @@ final class ServerStart {
   }
 
   /**
-   * Ties a process that was started by hand to the cluster's launcher; see {@link Inbox#attach}.
+   * Makes a manually started process exit with the cluster's {@code flotilla up} process, if one is
+   * running; see {@link Inbox#attach}.
    */
   static Optional<Inbox> attach(ClusterConfig cluster, StopSignals signals, boolean supervised)
       throws IOException {

@@ -33,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
+/**
+ * Implements {@code flotilla start}, which runs {@code flotilla up} (the launcher) as a background
+ * process and waits until the cluster is ready.
+ */
 @Command(
     name = "start",
     description = {
@@ -52,10 +56,16 @@ import picocli.CommandLine.Mixin;
       "  flotilla stop                       ends it"
     })
 public final class StartCommand implements Callable<Integer> {
-  /** Longer than the timeout of {@code up}, which reports what is missing. */
+  /**
+   * How long to wait for the cluster. Exceeds the timeout of {@code flotilla up}, so that the
+   * latter fails first and reports what is missing.
+   */
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(4);
 
-  /** A restore takes as long as its data needs, and ends by itself if it fails. */
+  /**
+   * The timeout with {@code --restore}, which is very long because the duration depends on the
+   * amount of data. A failed restore exits without needing a timeout.
+   */
   private static final Duration RESTORE_TIMEOUT = Duration.ofDays(1);
 
   /** How long to wait for an already running cluster to be ready. */
@@ -64,7 +74,9 @@ public final class StartCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 100;
   private static final int LINES_SHOWN = 20;
 
-  /** Shown by {@code flotilla logs up}. */
+  /**
+   * The file that receives the background process's output, which {@code flotilla logs up} shows.
+   */
   private static final String OUTPUT = "up.out";
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
@@ -85,7 +97,7 @@ public final class StartCommand implements Callable<Integer> {
   /**
    * External dependencies that tests replace.
    *
-   * @param script the start script; null = unknown
+   * @param script the path of the start script, or null if it is unknown
    */
   record Dependencies(
       @Nullable String script, Starter starter, RunningLauncher.Locks locks, Poller poller) {}
@@ -108,7 +120,7 @@ public final class StartCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     long startNanos = dependencies.poller().nanoTime();
-    up.overrides(); // fails when an argument is not KEY=VALUE
+    up.overrides(); // Fails early if an argument is not KEY=VALUE.
     DataDirectory directory = new DataDirectory(clusterOption.directory());
     LocalLayout layout = up.layout(directory);
     Path log = directory.path().resolve("logs").resolve(OUTPUT);
@@ -205,12 +217,13 @@ public final class StartCommand implements Callable<Integer> {
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
           .ifPresent(terminal::problem);
     } else if (up.isExposed()) {
-      terminal.problem(UpCommand.INSECURE); // the warning of up goes into a file
+      // flotilla up prints this warning only to its output file.
+      terminal.problem(UpCommand.INSECURE);
     }
     return file;
   }
 
-  /** Shows the warnings of {@code up}, whose output goes into a file. */
+  /** Repeats the warnings from the output file of {@code flotilla up} on the terminal. */
   private void repeatWarnings(Path log) throws IOException {
     if (Files.exists(log)) {
       new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
@@ -256,13 +269,13 @@ public final class StartCommand implements Callable<Integer> {
         "See: flotilla logs%1$s. To end it: flotilla stop%1$s".formatted(clusterOption.argument()));
   }
 
-  /** The file of the cluster that was started here, not one of an earlier cluster. */
+  /** Reads {@code cluster.json}, ignoring a stale file from an earlier run. */
   private static Optional<ProcessFile> written(Path directory, long pid, long startMillis) {
     try {
       return ProcessFile.read(directory)
           .filter(file -> file.launcherPid() == pid || file.startedMillis() >= startMillis);
     } catch (CommandFailure e) {
-      return Optional.empty(); // damaged, and soon replaced
+      return Optional.empty(); // The file is damaged, and the new process will replace it.
     }
   }
 

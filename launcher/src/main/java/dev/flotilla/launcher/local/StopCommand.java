@@ -17,6 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+/**
+ * Implements {@code flotilla stop}, which signals a data directory's launcher (the {@code flotilla
+ * up} process) and waits for it to exit.
+ */
 @Command(
     name = "stop",
     description = {

@@ -51,6 +51,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+/**
+ * Implements {@code flotilla up}, which runs a complete cluster on this machine in the foreground,
+ * either in this JVM or as child processes. The cluster's layout (its numbers of groups and nodes,
+ * and its ports) comes from the options or from the data directory.
+ */
 @Command(
     name = "up",
     description = {
@@ -109,7 +114,7 @@ public final class UpCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Preflight.requireFreePorts(layout, overrides);
     if (options.processes) {
-      StartScript.require(StartScript.path(), "--processes"); // before anything is deleted
+      StartScript.require(StartScript.path(), "--processes"); // Fails before anything is deleted.
     }
     DataDirectory.Restoring backup = options.checkRestore(directory);
     if (options.fresh && clearFor(options, directory)) {
@@ -164,9 +169,10 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * The configuration to start with.
+   * Checks the listen addresses and returns the configuration to start with, which has no etcd port
+   * if {@code etcdProblem} is set.
    *
-   * @throws CommandFailure when an address is unprotected or taken
+   * @throws CommandFailure if an address is in use, or is exposed without TLS or {@code --insecure}
    */
   private static ClusterConfig checked(ClusterConfig wanted, @Nullable String etcdProblem) {
     ClusterConfig config =
@@ -177,8 +183,8 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * Why the cluster starts without an etcd port; null if it has one or none is configured. A port
-   * conflict is not fatal, because many machines already run etcd.
+   * Returns why the cluster starts without an etcd port, or null if the port is available or not
+   * configured. A port conflict is not fatal, because many machines already run etcd.
    */
   private static @Nullable String etcdProblem(ClusterConfig config) {
     if (config.etcdGroup().isEmpty()) {
@@ -195,8 +201,8 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /**
-   * Warns about nodes that have lost a group's data. They wait for members with data; when none has
-   * any, they wait forever.
+   * Warns about nodes that have lost a group's data. Such nodes wait for a member that has the
+   * data, and wait forever if there is none.
    */
   private void warnOfLostData(ClusterConfig config) {
     for (ClusterConfig.Group group : config.groups()) {
@@ -253,18 +259,21 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /** Like {@link #clear}, but first checks the options of the new cluster. */
+  /** Like {@link #clear}, but first validates the options of the new cluster. */
   static boolean clearFor(UpOptions options, DataDirectory directory) throws IOException {
     ClusterConfig next = directory.preview(options.layout(), options.secure, options.overrides());
     LocalRedis.requireFree(checked(next, etcdProblem(next)));
     return clear(directory);
   }
 
-  /** Deletes the data; returns whether there was any. The caller holds the directory's lock. */
+  /**
+   * Deletes the cluster's data and returns whether there was any. The caller must hold the
+   * directory's lock.
+   */
   static boolean clear(DataDirectory directory) throws IOException {
     Optional<ClusterConfig> stored = directory.stored();
     if (stored.isPresent()) {
-      // A joined node that still runs needs its files.
+      // A port in use may belong to a manually started node that still needs its files.
       Preflight.requireFreePorts(
           stored.get(),
           "The cluster that --fresh would delete has these ports, and may still run. Stop that"
@@ -288,7 +297,7 @@ public final class UpCommand implements Callable<Integer> {
     return arguments;
   }
 
-  /** Waits until the cluster is ready, shows it, and waits for a stop signal. */
+  /** Waits until the cluster is ready, prints the summary, and then waits for a stop signal. */
   private int serve(
       ClusterConfig config,
       DataDirectory directory,
@@ -351,7 +360,11 @@ public final class UpCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** All processes of the directory run this version, so none needs the way back. */
+  /**
+   * Raises an existing cluster to the newest feature level (the cluster-wide version that enables
+   * new formats). All processes of the directory run this release, so compatibility with an older
+   * release need not be kept.
+   */
   private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness found)
       throws IOException, InterruptedException {
     boolean isNew =
@@ -362,14 +375,15 @@ public final class UpCommand implements Callable<Integer> {
       return;
     }
     try (ClusterConnection cluster = new ClusterConnection(config, UPGRADE_TIMEOUT, false)) {
-      // Being ready does not include a leader of meta, nor every member.
+      // Finalizing needs a leader of the metadata group and all members, which readiness does not
+      // imply.
       Poller.SYSTEM.until(
           () -> new UpgradeReport(cluster.fetchView()).obstacles(true).isEmpty(),
           UPGRADE_TIMEOUT,
           100);
       ClusterUpgrade.finalizeUpgrade(cluster, true, terminal::progress);
       directory.recordFormat();
-      // This probe makes the balancer ask for the new level.
+      // The readiness probe makes the balancer fetch the new feature level.
       String balancer = config.balancer().advertise().toString();
       Poller.SYSTEM.until(() -> HttpProbe.isReady(balancer), UPGRADE_TIMEOUT, 100);
     } catch (CommandFailure e) {
@@ -381,7 +395,7 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /** As in {@code 5.0 s}. */
+  /** Formats a duration, as in {@code 5.0 s}. */
   static String seconds(long millis) {
     return String.format(Locale.ROOT, "%.1f s", millis / 1e3);
   }
@@ -420,7 +434,10 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /** As in {@code 9 nodes in 5 Raft groups, and a balancer}; etcd and meta are groups too. */
+  /**
+   * Returns a description such as {@code 9 nodes in 5 Raft groups, and a balancer}. The count
+   * includes the etcd and metadata groups.
+   */
   static String describeLayout(ClusterConfig config) {
     int nodes = config.nodes().size();
     return "%d node%s in %d Raft groups, and a balancer"

@@ -19,12 +19,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** The options of {@code flotilla up}, which {@code flotilla start} passes on to it. */
+/**
+ * The options of {@code flotilla up}, which {@code flotilla start} also accepts and forwards. The
+ * options determine the local cluster's layout: its numbers of groups and nodes, and its ports.
+ */
 public final class UpOptions {
-  /** Options that {@code start} handles itself. */
+  /** The options that {@code flotilla start} handles instead of forwarding them. */
   private static final Set<String> HANDLED_BY_START = Set.of("--data-dir", "--fresh", "--output");
 
-  /** Options that {@code --single} decides. */
+  /** The options that conflict with {@code --single}. */
   private static final List<String> SHAPE = List.of("--groups", "--nodes-per-group", "--nodes");
 
   @Spec(Spec.Target.MIXEE)
@@ -101,17 +104,17 @@ public final class UpOptions {
   @Nullable String grafana;
 
   /**
-   * Overrides from {@code --set} and the environment.
+   * Returns the configuration overrides from {@code --set}, {@code --expose} and the environment.
    *
-   * @throws CommandFailure when an argument is not KEY=VALUE
+   * @throws CommandFailure if an argument is not KEY=VALUE
    */
   Overrides overrides() {
     return set.overrides(exposure());
   }
 
   /**
-   * The settings that {@code --expose} stands for. They hold for one run, so the next start is
-   * closed again. An address that the user has set stays as it is.
+   * Returns the settings that {@code --expose} expands to. The settings are not persisted, so the
+   * next start is not exposed. Addresses that the user has set are left unchanged.
    */
   private List<String> exposure() {
     List<String> settings = new ArrayList<>();
@@ -135,7 +138,7 @@ public final class UpOptions {
         : List.of(listen, key + ".advertise=127.0.0.1:" + port);
   }
 
-  /** The options that every child process gets. */
+  /** Returns the options to pass to every child process. */
   List<String> childArguments() {
     List<String> arguments = new ArrayList<>(set.arguments());
     exposure().forEach(setting -> arguments.addAll(List.of("--set", setting)));
@@ -146,8 +149,9 @@ public final class UpOptions {
   }
 
   /**
-   * The layout of the directory's cluster, unless an option contradicts it or asks for a new one.
-   * The ports hold for one run, so they always follow the options.
+   * Returns the layout of the directory's existing cluster, unless an option contradicts that
+   * layout or requests a new cluster. The ports always come from the options, because they apply to
+   * only one run.
    */
   LocalLayout layout(DataDirectory directory) {
     Optional<LocalLayout> stored = fresh || single ? Optional.empty() : directory.storedLayout();
@@ -166,9 +170,9 @@ public final class UpOptions {
   }
 
   /**
-   * The layout of a new cluster.
+   * Returns the layout of a new cluster.
    *
-   * @throws CommandFailure when a number is out of range, or contradicts {@code --single}
+   * @throws CommandFailure if a number is out of range, or conflicts with {@code --single}
    */
   LocalLayout layout() {
     if (single) {
@@ -195,7 +199,7 @@ public final class UpOptions {
     return given().isEmpty();
   }
 
-  /** The arguments of the equivalent {@code up} command. */
+  /** Returns the arguments of the equivalent {@code flotilla up} command. */
   List<String> arguments(Path dataDirectory) {
     List<String> arguments = new ArrayList<>(List.of("up", "--data-dir", dataDirectory.toString()));
     for (OptionSpec option : given()) {
@@ -209,7 +213,10 @@ public final class UpOptions {
     return arguments;
   }
 
-  /** The given options that {@code up} has too. A flag that is set to false counts as not given. */
+  /**
+   * Returns the specified options that are forwarded to {@code flotilla up}. A flag that is set to
+   * false counts as not specified.
+   */
   private List<OptionSpec> given() {
     return command.commandLine().getParseResult().matchedOptions().stream()
         .filter(option -> !HANDLED_BY_START.contains(option.longestName()))
@@ -218,7 +225,10 @@ public final class UpOptions {
         .toList();
   }
 
-  /** See {@link LocalRestore#check}. */
+  /**
+   * Validates {@code --restore} and its backup, and returns null if the option is absent; see
+   * {@link LocalRestore#check}.
+   */
   DataDirectory.@Nullable Restoring checkRestore(DataDirectory directory)
       throws IOException, InterruptedException {
     return restore.check(

@@ -1,4 +1,7 @@
-/** Commands that run a cluster, or part of one, on this machine. */
+/**
+ * Server lifecycle commands, which start, stop and observe a cluster or one of its processes on
+ * this machine.
+ */
 @NullMarked
 package dev.flotilla.launcher.local;
 

@@ -23,11 +23,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One program's log, followed across log rotation. */
+/** Reads the log of one process, and follows the log across rotation. */
 final class LogFile implements Closeable {
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** A longer line is returned in pieces. */
+  /** The maximum length of a line. A longer line is returned in pieces. */
   private static final int MAX_LINE_BYTES = 1 << 20;
 
   private static final int MAX_OLD_FILES = 9;
@@ -49,7 +49,9 @@ final class LogFile implements Closeable {
   private Instant last = Instant.MIN;
 
   /**
-   * @param name the program, as in n1
+   * Creates a reader without opening the file.
+   *
+   * @param name the name of the process, such as {@code n1}
    * @param wanted selects the lines to return
    */
   LogFile(String name, Path path, Predicate<String> wanted) {
@@ -59,10 +61,10 @@ final class LogFile implements Closeable {
   }
 
   /**
-   * The last lines, including those of rotated files.
+   * Returns the last lines, including those of rotated files.
    *
-   * @param follow whether {@link #poll} continues from here; it then returns a line that is
-   *     incomplete now
+   * @param follow whether {@link #poll} will be called next, in which case an incomplete last line
+   *     is left for that method
    */
   Tail tail(int maxLines, long maxBytes, boolean follow) throws IOException {
     Deque<LogLine> lines = new ArrayDeque<>();
@@ -74,7 +76,7 @@ final class LogFile implements Closeable {
         break;
       }
       if (Objects.equals(key, keyOf(before))) {
-        continue; // already read: it was rotated in the meantime
+        continue; // This file was rotated after it was opened, so it has already been read.
       }
       try (LogFile older = new LogFile(name, before, wanted)) {
         Deque<LogLine> earlier = new ArrayDeque<>();
@@ -109,20 +111,24 @@ final class LogFile implements Closeable {
     return isCut;
   }
 
-  /** The lines added since the last call. Reads one chunk; the next call continues. */
+  /**
+   * Returns the lines added since the last call. Reads at most one chunk; the next call continues
+   * from there.
+   */
   List<LogLine> poll() throws IOException {
     List<LogLine> lines = new ArrayList<>();
     FileChannel before = channel;
-    // Checked before reading, so that all lines of the old file are read before the new one.
+    // Check for rotation before reading, so that the old file is read to its end before the new
+    // file is opened.
     boolean isReplaced = before != null && Files.exists(path) && !Objects.equals(key, keyOf(path));
     if (!read(lines) && before != null) {
       if (isReplaced) {
         if (line.size() > 0) {
           endLine(lines);
         }
-        close(); // the next call opens the new file
+        close(); // The next call opens the new file.
       } else if (before.size() < before.position()) {
-        before.position(0); // the file was truncated
+        before.position(0); // The file was truncated.
         line.reset();
       }
     }
@@ -160,15 +166,15 @@ final class LogFile implements Closeable {
     String text = line.toString(StandardCharsets.UTF_8);
     line.reset();
     Instant time = timeOf(text);
-    // Times never decrease. So lines keep their order when a clock is set back, and a stack trace
-    // stays with its first line.
+    // Keep the timestamps monotonic, so that lines keep their order when a clock is set back, and a
+    // stack trace stays with its first line.
     last = time != null && time.isAfter(last) ? time : last;
     if (wanted.test(text)) {
       lines.add(new LogLine(name, last, text.endsWith("\r") ? text.stripTrailing() : text));
     }
   }
 
-  /** The line's timestamp; null when it has none, as in a stack trace. */
+  /** Returns the line's timestamp, or null if there is none, as in a stack trace. */
   static @Nullable Instant timeOf(String line) {
     Matcher matcher = TIME.matcher(line);
     try {
@@ -178,7 +184,7 @@ final class LogFile implements Closeable {
     }
   }
 
-  /** The file's identity in its file system; null when that has none. */
+  /** Returns the file's identity, such as its inode, or null if the file system provides none. */
   private static @Nullable Object keyOf(Path path) throws IOException {
     return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }

@@ -3,9 +3,10 @@ package dev.flotilla.launcher.logs;
 import java.time.Instant;
 
 /**
- * A line of a log.
+ * A line of a process's log.
  *
- * @param source the program, as in n1
- * @param at when it was written; a line without a time has that of the previous line
+ * @param source the name of the process, such as {@code n1}
+ * @param at when the line was written; a line without a timestamp inherits that of the previous
+ *     line
  */
 public record LogLine(String source, Instant at, String text) {}

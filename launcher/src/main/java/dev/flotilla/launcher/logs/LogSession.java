@@ -14,15 +14,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** The logs of a folder, merged by time. */
+/** Reads and follows the process logs in a directory, merging their lines by timestamp. */
 public final class LogSession implements Closeable {
   public static final String LOG = ".log";
   public static final String AUDIT = ".audit.jsonl";
 
-  /** Memory limit for the lines of one {@link #tail}. */
+  /** The memory limit for the lines of one {@link #tail}. */
   private static final long MAX_BYTES = 32L << 20;
 
-  /** Polls between two searches for new logs. */
+  /** The number of polls between two scans of the directory for new logs. */
   private static final int POLLS_PER_LISTING = 10;
 
   private final Path directory;
@@ -32,8 +32,10 @@ public final class LogSession implements Closeable {
   private int polls;
 
   /**
-   * @param selector {@link #LOG} or {@link #AUDIT} for the logs of all programs, else the name of
-   *     one program
+   * Opens the selected logs.
+   *
+   * @param selector {@link #LOG} or {@link #AUDIT} to select the logs of all processes, or the name
+   *     of one process
    * @param wanted selects the lines to return
    */
   public LogSession(Path directory, String selector, Predicate<String> wanted) throws IOException {
@@ -50,7 +52,7 @@ public final class LogSession implements Closeable {
         (name, file) -> logs.computeIfAbsent(name, same -> new LogFile(name, file, wanted)));
   }
 
-  /** The current logs with this suffix, by program name. */
+  /** Returns the current (not rotated) logs with the given suffix, keyed by process name. */
   public static Map<String, Path> withEnding(Path directory, String ending) throws IOException {
     Map<String, Path> files = new TreeMap<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, "*" + ending)) {
@@ -61,7 +63,7 @@ public final class LogSession implements Closeable {
     } catch (NoSuchFileException | NotDirectoryException e) {
       return files;
     }
-    // Rotated files, as in n1.2 beside n1.
+    // Drop rotated files, such as n1.2 if n1 exists.
     files
         .keySet()
         .removeIf(name ->
@@ -69,7 +71,10 @@ public final class LogSession implements Closeable {
     return files;
   }
 
-  /** A program's log, else its standard output, else the file of exactly that name. */
+  /**
+   * Finds the named process's log, falling back to its standard output file, and then to a file
+   * with exactly that name.
+   */
   private static Map<String, Path> named(Path directory, String name) {
     for (String ending : List.of(LOG, ".out", "")) {
       Path file = directory.resolve(name + ending);
@@ -81,10 +86,10 @@ public final class LogSession implements Closeable {
   }
 
   /**
-   * The last lines of all logs. Call once, before {@link #poll}.
+   * Returns the last lines of all logs, within the memory limit. Must be called once, before {@link
+   * #poll}.
    *
-   * @param follow whether {@link #poll} continues from here
-   * @return with {@code isCut} when lines are missing because of the memory limit
+   * @param follow whether {@link #poll} will be called next
    */
   public Tail tail(int maxLines, boolean follow) throws IOException {
     List<LogLine> lines = new ArrayList<>();
@@ -100,7 +105,7 @@ public final class LogSession implements Closeable {
         isCut && lines.size() < maxLines);
   }
 
-  /** The lines added since the last call, including those of new logs. */
+  /** Returns the lines added since the last call, including those of newly created logs. */
   public List<LogLine> poll() throws IOException {
     if (++polls % POLLS_PER_LISTING == 0) {
       find();
@@ -117,7 +122,6 @@ public final class LogSession implements Closeable {
     return logs.isEmpty();
   }
 
-  /** Whether lines may come from more than one log. */
   public boolean isMixed() {
     return logs.size() > 1;
   }

@@ -1,6 +1,7 @@
 /**
- * Reads the logs in a data directory's folder {@code logs}: their last lines, merged by time, and
- * new lines as they come. {@link dev.flotilla.server.node.LogFiles} writes them.
+ * Log tailing, as with {@code tail -F} over several files: reads the last lines of the logs in a
+ * data directory's {@code logs} subdirectory, merges them by time, and follows new lines. {@link
+ * dev.flotilla.server.node.LogFiles} writes the logs.
  */
 @NullMarked
 package dev.flotilla.launcher.logs;

@@ -11,7 +11,10 @@ import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 
-/** Reads a private key, also in the forms that kubeadm and cfssl write for etcd: PKCS #1, SEC 1. */
+/**
+ * Reads a client's private key from a PEM file. Besides PKCS #8, accepts PKCS #1 and SEC 1, the
+ * formats that kubeadm and cfssl write for etcd.
+ */
 final class ClientKey {
   private ClientKey() {}
 

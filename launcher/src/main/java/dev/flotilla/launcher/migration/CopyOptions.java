@@ -3,7 +3,7 @@ package dev.flotilla.launcher.migration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that a copy of an etcd and a copy of a Redis share. */
+/** The options shared by {@code flotilla import --etcd} and {@code flotilla import --redis}. */
 public final class CopyOptions {
   @Option(
       names = "--to",
@@ -30,7 +30,7 @@ public final class CopyOptions {
     return to != null || prefix != null || once || prune;
   }
 
-  /** The URL of {@code --to}; null when it is not given. */
+  /** Returns the URL of {@code --to}, or null if the option is absent. */
   public @Nullable String to() {
     return to;
   }

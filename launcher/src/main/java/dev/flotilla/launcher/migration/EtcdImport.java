@@ -23,7 +23,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code flotilla import --etcd}, and its course. */
+/**
+ * The options and control flow of {@code flotilla import --etcd}: copies all keys from an etcd
+ * cluster, replicates changes until Ctrl-C, and reports any remaining differences.
+ */
 public final class EtcdImport {
   public static final int DEFAULT_PORT = EtcdEndpoint.DEFAULT_PORT;
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -69,14 +72,16 @@ public final class EtcdImport {
   private @Nullable Path passwordFile;
 
   /**
-   * This cluster's port for etcd's clients.
+   * The destination of the copy, which is this cluster's etcd API.
    *
-   * @param tls null = the system's authorities are trusted
+   * @param tls the TLS context, or null to trust the system's certificate authorities
    */
   public record Target(URI url, @Nullable SslContext tls, @Nullable String token) {}
 
   /**
-   * @throws CommandFailure when the copy is refused or cannot go on
+   * Runs the import.
+   *
+   * @throws CommandFailure if the copy is rejected or cannot continue
    */
   public void run(CopyOptions options, Target target, Terminal terminal, boolean json)
       throws InterruptedException {

@@ -10,18 +10,21 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This cluster's port for Redis's clients.
+ * The Redis API of this Flotilla cluster, as one side of a migration from or to a Redis server.
  *
- * @param tls is asked only for a rediss URL; null = the system's authorities are trusted
+ * @param tls supplies the TLS context, or null to trust the system's certificate authorities;
+ *     called only for a {@code rediss} URL
  */
 public record OwnRedisPort(String url, Supplier<@Nullable SSLContext> tls, @Nullable String token) {
-  /** Whether a server's INFO has the field that only this product has. */
+  /** Returns whether a server's INFO reply has the field that identifies Flotilla. */
   static boolean isFlotilla(Map<String, String> info) {
     return info.containsKey("flotilla_version");
   }
 
   /**
-   * @param option the one that has named the port
+   * Creates an endpoint for this port.
+   *
+   * @param option the command-line option that specified the URL, for error messages
    */
   RedisEndpoint endpoint(String option) {
     RedisAddress address = RedisAddress.parse(option, url);
@@ -33,7 +36,10 @@ public record OwnRedisPort(String url, Supplier<@Nullable SSLContext> tls, @Null
         new RedisTls(address.tls() ? tls.get() : null, null, true));
   }
 
-  /** Both sides usually have the port 6379, and the wrong one must never be written. */
+  /**
+   * Fails unless the server is Flotilla. Both sides of a migration usually use port 6379, and a
+   * mix-up must never cause writes to the wrong side.
+   */
   static void check(RedisEndpoint port, String option) {
     if (!isFlotilla(port.info())) {
       throw CommandFailure.failed(

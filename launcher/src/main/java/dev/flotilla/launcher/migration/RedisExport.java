@@ -24,11 +24,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options of {@code flotilla export --redis}, and the checks before it writes. They are no
- * group of picocli's, whose errors would quote the URL with its password.
+ * The options of {@code flotilla export --redis}, and the checks that run before the export writes
+ * anything. The options are not a picocli argument group, because a group's error messages would
+ * quote the URL with its password.
  */
 public final class RedisExport {
-  /** More than any value here has, whatever the cluster's limit was when it was written. */
+  /**
+   * An upper bound on the size of any value in this cluster, regardless of the limit that applied
+   * when the value was written.
+   */
   private static final int MAX_VALUE_BYTES = 8 << 20;
 
   @Option(
@@ -74,7 +78,7 @@ public final class RedisExport {
 
   private @Nullable DirectReads directReads;
 
-  /** Offers a faster way to read the cluster than its Redis port. */
+  /** Supplies a faster way to read from the cluster that bypasses its Redis port. */
   public void useDirectReads(DirectReads reads) {
     directReads = reads;
   }
@@ -94,15 +98,17 @@ public final class RedisExport {
         || login.isGiven();
   }
 
-  /** The URL of {@code --from}; null when it is not given. */
+  /** Returns the URL of {@code --from}, or null if the option is absent. */
   public @Nullable String from() {
     return from;
   }
 
   /**
-   * @param signals is called when only changes remain to be copied
-   * @return the exit code
-   * @throws CommandFailure when the copy is refused or cannot go on
+   * Runs the export and returns the exit code.
+   *
+   * @param signals installs the signal handlers; called when the initial copy is done and only
+   *     changes remain
+   * @throws CommandFailure if the copy is rejected or cannot continue
    */
   public int run(
       OwnRedisPort port,
@@ -148,7 +154,8 @@ public final class RedisExport {
   private static CopyTarget target(RedisEndpoint server) {
     server.expectStringsOf(MAX_VALUE_BYTES);
     SourceState state = new SourceState(server.info(), 0);
-    // It may be this very cluster, and a copy deletes each collection before it writes it.
+    // Reject a Flotilla destination: it could be the source cluster itself, and the copy deletes
+    // each collection before writing it.
     if (OwnRedisPort.isFlotilla(state.info())) {
       throw CommandFailure.failed(
           server + " is a Redis port of Flotilla.",
@@ -158,7 +165,8 @@ public final class RedisExport {
       throw CommandFailure.failed(server + " is a replica.", "Name its master.");
     }
     int databases = 1;
-    // Some servers answer OK to any SELECT, and stay in their only database.
+    // Count the databases only if SELECT -1 returns an error. Some servers reply OK to any SELECT,
+    // but have only one database.
     if (server.select(-1).isPresent()) {
       while (databases < CommandContext.DATABASES && server.select(databases).isEmpty()) {
         databases++;

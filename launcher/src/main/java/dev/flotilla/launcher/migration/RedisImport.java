@@ -30,8 +30,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The options of {@code flotilla import --redis}, and the checks before it writes. They are no
- * group of picocli's, whose errors would quote the URL with its password.
+ * The options of {@code flotilla import --redis}, and the checks that run before the import writes
+ * anything. The options are not a picocli argument group, because a group's error messages would
+ * quote the URL with its password.
  */
 public final class RedisImport {
   @Option(
@@ -69,7 +70,7 @@ public final class RedisImport {
   private @Nullable DirectWrites direct;
   private @Nullable DirectReads directReads;
 
-  /** Offers a faster way into the cluster than its Redis port. */
+  /** Supplies faster ways to write to and read from the cluster that bypass its Redis port. */
   public void useDirectAccess(DirectWrites writes, DirectReads reads) {
     directReads = reads;
     direct = writes;
@@ -84,9 +85,11 @@ public final class RedisImport {
   }
 
   /**
-   * @param signals is called when only changes remain to be copied
-   * @return the exit code
-   * @throws CommandFailure when the copy is refused or cannot go on
+   * Runs the import and returns the exit code.
+   *
+   * @param signals installs the signal handlers; called when the initial copy is done and only
+   *     changes remain
+   * @throws CommandFailure if the copy is rejected or cannot continue
    */
   public int run(
       CopyOptions options,

@@ -23,7 +23,10 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options with which a copy reaches the Redis that {@code --redis} names. */
+/**
+ * The authentication and TLS options for the Redis server that {@code --redis} specifies in an
+ * import or export.
+ */
 final class RedisLogin {
   @Option(
       names = "--redis-password-file",
@@ -131,7 +134,8 @@ final class RedisLogin {
     if (passwordFile == null) {
       return given;
     }
-    // Without a colon, what stands before the @ is the user here.
+    // A URL without a colon before the @ is normally parsed as having only a password. With a
+    // password file, that text is the user name.
     String user = given.user().isEmpty() ? Objects.toString(given.password(), "") : given.user();
     if (url.matches("[^@]*//[^@]*:[^@].*@.*")) {
       throw CommandFailure.usage("The URL has a password, and so has --redis-password-file.", "");
@@ -177,7 +181,10 @@ final class RedisLogin {
   }
 
   /**
-   * @param advice for an answer of a server that is no failed login
+   * Converts the failure of a copy, adding advice on connection, login and Sentinel problems.
+   *
+   * @param advice maps an error message to command-specific advice, or to an empty string if there
+   *     is none
    */
   CommandFailure failure(Exception e, UnaryOperator<String> advice) {
     String message = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");

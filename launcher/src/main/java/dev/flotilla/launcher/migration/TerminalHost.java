@@ -12,12 +12,15 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Runs a live copy on the command's terminal and the system's clock. */
+/**
+ * Provides a live Redis migration with its environment: the command's terminal, stop signals and
+ * the system clock.
+ */
 record TerminalHost(Terminal terminal, boolean json, Supplier<StopSignals> signals)
     implements MigrationHost {
   private static final Duration REDRAW_INTERVAL = Duration.ofMillis(200);
 
-  /** Returns the exit code. */
+  /** Runs the migration and returns the exit code. */
   int run(RedisMigration migration) throws InterruptedException {
     MigrationReport report = migration.run();
     if (json) {

@@ -1,6 +1,7 @@
 /**
- * The options of {@code import --etcd}, {@code import --redis} and {@code export --redis}, and
- * their checks before anything is written. The module {@code transfer} does the copying.
+ * Live data migration commands: the options of {@code import --etcd}, {@code import --redis} and
+ * {@code export --redis}, and the checks that run before anything is written. The {@code transfer}
+ * module does the copying.
  */
 @NullMarked
 package dev.flotilla.launcher.migration;

@@ -25,13 +25,20 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a prefix from a backup, with the names and deadlines that an undelete gives its keys. */
+/**
+ * Reads the keys with a prefix from a backup for {@code flotilla undelete}, renaming the keys and
+ * adjusting their expiry as requested. A collection is reassembled from its root record and its
+ * parts (the pages of its B+tree).
+ */
 public final class BackupKeySource implements KeySource {
   /**
-   * @param into replaces the prefix in each name
-   * @param atMillis the backup's time; keys that had expired by then do not count
-   * @param shiftTtl whether keys keep the time that they had left, instead of their deadline
-   * @param asStored whether keys keep their revisions, and functions stay the key that stores them
+   * The keys to read, and how to transform them.
+   *
+   * @param into the text that replaces {@code prefix} in each key
+   * @param atMillis the backup's time; keys that had expired by then are ignored
+   * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
+   * @param asStored whether keys keep their revisions, and Redis function libraries are copied as
+   *     the internal key that stores them instead of as source code
    */
   public record Selection(
       ByteString prefix, ByteString into, long atMillis, boolean shiftTtl, boolean asStored) {}
@@ -81,14 +88,21 @@ public final class BackupKeySource implements KeySource {
     return false;
   }
 
-  /** Writing the port's internal keys would publish old messages again, and revert its settings. */
+  /**
+   * Returns whether a key should be copied. A prefix that covers all of {@code redis/} skips the
+   * Redis API's internal keys, except the function libraries, because writing those keys would
+   * republish old Pub/Sub messages and revert settings.
+   */
   private static boolean isWanted(BackupKeys.Key key, ByteString prefix) {
     return !RedisKeys.ROOT.startsWith(prefix)
         || !RedisKeys.isInternal(key.name())
         || key.name().equals(StoredLibraries.KEY);
   }
 
-  /** Returns null if the key is left out, or holds the libraries. */
+  /**
+   * Converts a stored key. Returns null if the key is skipped, or if it holds the function
+   * libraries, which are queued separately.
+   */
   private @Nullable SourceKey convert(BackupKeys.Key stored) {
     DataRecord record = stored.record();
     ByteString name = selection.into.concat(stored.name().substring(selection.prefix.size()));
@@ -120,7 +134,10 @@ public final class BackupKeySource implements KeySource {
     return null;
   }
 
-  /** Postpones the deadlines of a hash's fields, and leaves out those that have still passed. */
+  /**
+   * Returns a consumer that postpones the expiry of hash fields by {@code shift} milliseconds, and
+   * drops the fields that have expired even so.
+   */
   private static Consumer<Element> shifting(
       Consumer<Element> elements, long shift, long nowMillis) {
     return element -> {

@@ -18,7 +18,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Encodes keys as a cluster stores them, and adds them to a bulk load. */
+/**
+ * A copy destination that encodes keys in the cluster's storage format and adds them to an offline
+ * bulk load. A collection is encoded as a root record plus parts (the pages of its B+tree).
+ */
 final class BulkLoadTarget implements KeyTarget {
   private final KvBulkLoad load;
   private final KvSettings limits;

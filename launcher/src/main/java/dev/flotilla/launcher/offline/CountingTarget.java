@@ -5,7 +5,10 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 
-/** Reads and counts all keys, and writes nothing. */
+/**
+ * A copy destination that reads and counts all keys but writes nothing, for dry runs and for
+ * validating a source.
+ */
 public record CountingTarget(CopyReport report) implements KeyTarget {
   @Override
   public void write(SourceKey key) {

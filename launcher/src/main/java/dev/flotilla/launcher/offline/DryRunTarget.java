@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Names the keys that a running cluster has already, counts the others, and writes nothing. */
+/**
+ * A copy destination for dry runs. Reports the keys that already exist in a running cluster, counts
+ * the other keys, and writes nothing.
+ */
 public final class DryRunTarget implements KeyTarget {
   private static final int KEYS_PER_READ = 500;
 
@@ -42,7 +45,8 @@ public final class DryRunTarget implements KeyTarget {
 
   @Override
   public void flush() {
-    // A snapshot of one group never has to be repeated because of concurrent writes.
+    // Read each group separately, because a single-group read transaction is never retried due to
+    // concurrent writes.
     batch.stream()
         .collect(Collectors.groupingBy(key -> cluster.groupOf(key.name())))
         .values()

@@ -17,13 +17,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Compiles libraries of functions into the key that stores them all, in memory. */
+/**
+ * Compiles Redis function libraries for an offline bulk load, and builds in memory the single key
+ * that stores them all. The key consists of a root record and numbered sub-records called parts.
+ */
 final class LibraryCatalog {
   private final StoredLibraries libraries = new StoredLibraries(this::execute);
   private final Map<Long, ByteString> parts = new TreeMap<>();
   private @Nullable Put root;
 
-  /** Every file of a Redis Cluster has the same libraries, so only different code is a conflict. */
+  /**
+   * Adds a library. All RDB files of a Redis Cluster contain the same libraries, so a duplicate
+   * name is reported only if the code differs; the later version wins.
+   */
   void add(ByteString code, CopyReport report) {
     try {
       if (libraries.load(code, true)) {

@@ -13,7 +13,10 @@ import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import java.util.function.LongFunction;
 
-/** Answers the read of a collection as its group would. */
+/**
+ * Serves reads of a collection from local data, with the responses that a running group would give.
+ * A collection is stored as a root record plus numbered parts (the pages of its B+tree).
+ */
 final class LocalReads {
   private LocalReads() {}
 
@@ -21,7 +24,10 @@ final class LocalReads {
     return ((KvRequest.Txn) request).ops().getFirst();
   }
 
-  /** An answer has a cluster's size limit, so a reader asks for fewer parts if they are large. */
+  /**
+   * Builds the response to a read. Enforces the cluster's response size limit, so that the reader
+   * requests fewer parts at a time if they are large.
+   */
   static KvAnswer answer(
       Read read, ValueType type, ByteString root, LongFunction<ByteString> parts) {
     CommandResult.Builder result =

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads several RDB files, one after the other, as one source. */
+/** Concatenates several RDB files into one source of keys. */
 final class RdbFileSequence implements KeySource, Closeable {
   private final List<Path> files;
   private final Function<InputFile, KeySource> reader;

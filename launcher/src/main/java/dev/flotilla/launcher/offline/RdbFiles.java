@@ -13,14 +13,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/** Finds the RDB files among the targets of a restore, and identifies them. */
+/** The Redis RDB files that the arguments of {@code flotilla restore} refer to. */
 public record RdbFiles(List<Path> paths) {
-  /** An RDB file and a gzip file both have their checksum within this many bytes of their end. */
+  /**
+   * The number of trailing bytes of each file that are fingerprinted. Both RDB and gzip files have
+   * their checksum within this range.
+   */
   private static final int TAIL_BYTES = 1 << 20;
 
   /**
-   * Returns empty if the one target is something else, such as a backup. A folder without backups
-   * stands for its files {@code *.rdb} and {@code *.rdb.gz}, in the order of their names.
+   * Resolves the arguments to RDB files, or returns empty if the only argument is something else,
+   * such as a backup location. A directory without backups expands to its {@code *.rdb} and {@code
+   * *.rdb.gz} files in name order.
    */
   public static Optional<RdbFiles> of(List<String> targets) throws IOException {
     List<Path> paths = new ArrayList<>();
@@ -46,6 +50,8 @@ public record RdbFiles(List<Path> paths) {
       return List.of();
     }
     try (Stream<Path> listing = Files.list(path)) {
+      // A backup location is recognised by its generation directories, one per history of a
+      // cluster.
       List<Path> entries = listing.sorted().toList();
       return entries.stream()
               .map(RdbFiles::name)
@@ -69,7 +75,10 @@ public record RdbFiles(List<Path> paths) {
     return String.valueOf(file.getFileName());
   }
 
-  /** Includes a fingerprint, so that a repeated restore notices other files with the same names. */
+  /**
+   * Describes the files. The description includes a content fingerprint, so that a resumed restore
+   * detects different files with the same names.
+   */
   String description() throws IOException {
     CRC32C fingerprint = new CRC32C();
     for (Path path : paths) {

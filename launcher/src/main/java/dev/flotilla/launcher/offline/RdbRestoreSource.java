@@ -34,8 +34,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Builds a cluster's groups from RDB files. Every file is read to its checksum before any node gets
- * data, so a damaged file changes nothing.
+ * Builds the initial state of a new cluster's groups from Redis RDB files. Every file is read
+ * completely and its checksum verified before any node receives data, so a damaged file changes
+ * nothing. Requires at least release 0.6's feature level (the cluster-wide format version).
  */
 public final class RdbRestoreSource implements RestoreSource {
   private static final int SORT_BYTES = 16 << 20;
@@ -49,8 +50,10 @@ public final class RdbRestoreSource implements RestoreSource {
   private final CopyReport report;
 
   /**
-   * @param partial whether the cluster is founded although keys are left out
-   * @param problems gets a line for each key that is left out
+   * Creates a source for the given files.
+   *
+   * @param partial whether to bootstrap the cluster even if some keys cannot be imported
+   * @param problems receives a line for each key that is skipped
    */
   public RdbRestoreSource(
       RdbFiles files,
@@ -114,6 +117,7 @@ public final class RdbRestoreSource implements RestoreSource {
           "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
           "Start every node with that release, and repeat the command.");
     }
+    // The seed is the generation, the random id of the new cluster's history.
     RandomGenerator stamps = new SplittableRandom(options.generation());
     KvSettings limits = KvSettings.of(founded.settings());
     RestoredCluster built =
@@ -138,7 +142,10 @@ public final class RdbRestoreSource implements RestoreSource {
     return built;
   }
 
-  /** Finds all that {@link #rebuild} would refuse, such as duplicate keys, and builds no group. */
+  /**
+   * Checks for everything that {@link #rebuild} would reject, such as duplicate keys, without
+   * building any group.
+   */
   public void check(KvSettings limits, Workspace workspace, long nowMillis) throws IOException {
     String folder = workspace.emptyFolder("sorted");
     try (KvBulkLoad load =

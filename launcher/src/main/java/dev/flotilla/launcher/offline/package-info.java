@@ -1,6 +1,7 @@
 /**
- * Joins the modules {@code transfer} and {@code backup}: sources and targets of a copy that work on
- * the files of groups that are not running. A restore of RDB files and an undelete use them.
+ * Offline bulk loading and key extraction: adapters between the {@code transfer} and {@code backup}
+ * modules. The sources and destinations of a copy in this package work directly on the files of
+ * groups that are not running. A restore from RDB files and {@code flotilla undelete} use them.
  */
 @NullMarked
 package dev.flotilla.launcher.offline;

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.options;
 import dev.flotilla.control.operations.ChangeOptions;
 import picocli.CommandLine.Option;
 
-/** Options of the commands that change groups and nodes. */
+/** The options shared by the commands that change the cluster's groups and nodes. */
 public final class ChangeFlags {
   @Option(
       names = "--dry-run",

@@ -16,7 +16,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** {@code --cluster}: which cluster a command is for. */
+/**
+ * The {@code --cluster} option, which selects the cluster that a command applies to. The value is a
+ * data directory, a cluster file, or a balancer's URL.
+ */
 public final class ClusterOption {
   private static final String DEFAULT = "flotilla-data";
   private static final String VARIABLE = "FLOTILLA_CLUSTER";
@@ -28,7 +31,7 @@ public final class ClusterOption {
           "Which cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
   private @Nullable String given;
 
-  // Earlier spellings. They may stand beside --data-dir, and then win.
+  // --balancer and --config are legacy options. If combined with --data-dir, they take precedence.
   @Option(
       names = {"-b", "--balancer"},
       hidden = true)
@@ -47,7 +50,7 @@ public final class ClusterOption {
     this.environment = environment;
   }
 
-  /** What a flag or {@value #VARIABLE} names. */
+  /** Returns the cluster that an option or {@code FLOTILLA_CLUSTER} specifies, if any. */
   private Optional<String> named() {
     return firstOf(
         balancer == null || balancer.isEmpty() ? null : parse(balancer).toString(),
@@ -82,14 +85,15 @@ public final class ClusterOption {
   }
 
   /**
-   * The balancer URL if one was given. Falls back to the default local port when the option is
-   * absent and the default directory has no cluster.
+   * Returns the balancer URL if one was given. Falls back to the default local port when the option
+   * is absent and the default directory has no cluster.
    */
   public Optional<URI> balancer() {
     if (isUrl()) {
       return Optional.of(parse(text()));
     }
-    // It counts only where a balancer will do, so it may be set beside FLOTILLA_DATA_DIR.
+    // FLOTILLA_BALANCER applies only to commands that can use a balancer, so it may be set together
+    // with FLOTILLA_DATA_DIR.
     Optional<String> variable = firstOf(environment.get("FLOTILLA_BALANCER"));
     if (named().isEmpty() && variable.isPresent()) {
       return variable.map(ClusterOption::parse);
@@ -99,7 +103,7 @@ public final class ClusterOption {
         : Optional.empty();
   }
 
-  /** The cluster file, if the option specifies one. */
+  /** Returns the cluster file, if the option specifies one. */
   public Optional<Path> file() {
     return !isUrl() && (text().matches(".*\\.(ya?ml|json)") || Files.isRegularFile(Path.of(text())))
         ? Optional.of(Path.of(text()))
@@ -107,9 +111,9 @@ public final class ClusterOption {
   }
 
   /**
-   * The data directory of a cluster on this machine.
+   * Returns the data directory of a cluster on this machine.
    *
-   * @throws CommandFailure when the option is a URL or a user-maintained cluster file
+   * @throws CommandFailure if the option is a URL or a user-maintained cluster file
    */
   public Path directory() {
     Optional<Path> file = file();
@@ -131,9 +135,9 @@ public final class ClusterOption {
   }
 
   /**
-   * The given cluster file, or the one in the given data directory.
+   * Returns the specified cluster file, or the cluster file in the specified data directory.
    *
-   * @throws CommandFailure when there is none, or only a balancer is known
+   * @throws CommandFailure if there is no cluster file, or the option is a balancer's URL
    */
   public Path configFile() {
     if (isUrl()) {
@@ -150,12 +154,17 @@ public final class ClusterOption {
     return ClusterYaml.read(configFile(), overrides);
   }
 
-  /** The configuration, with the overrides of the environment and of the running cluster. */
+  /**
+   * Reads the configuration, applying the overrides of the environment and of the running cluster.
+   */
   public ClusterConfig config() {
     return config(overRunningCluster(Overrides.of(List.of(), System.getenv())));
   }
 
-  /** Adds the overrides with which {@code flotilla up} runs the nodes, if it does. */
+  /**
+   * Returns the given overrides layered over those of the running {@code flotilla up} process, if
+   * there is one.
+   */
   public Overrides overRunningCluster(Overrides own) {
     Path file = configFile();
     if (!DataDirectory.maintains(file)) {
@@ -166,7 +175,7 @@ public final class ClusterOption {
           .map(running -> own.over(running.settingsInForce()))
           .orElse(own);
     } catch (CommandFailure damaged) {
-      return own; // a command that needs that file reports it
+      return own; // Commands that depend on cluster.json report the damage.
     }
   }
 
@@ -176,7 +185,10 @@ public final class ClusterOption {
         "Start one with: flotilla up (or say which cluster with --cluster).");
   }
 
-  /** The option to append to suggested commands, with a leading space; empty if not needed. */
+  /**
+   * Returns the option to append to suggested commands, with a leading space, or an empty string if
+   * the option is not needed.
+   */
   public String argument() {
     return named().isEmpty() || text().equals(environment.get(VARIABLE))
         ? ""
@@ -186,7 +198,7 @@ public final class ClusterOption {
   /**
    * Parses {@code http://host:port}, {@code https://host} or {@code host:port}.
    *
-   * @throws CommandFailure when it is none of these
+   * @throws CommandFailure if the text has none of these forms
    */
   public static URI parse(String given) {
     String url = given.contains("://") ? given : "http://" + given;
@@ -196,7 +208,7 @@ public final class ClusterOption {
         return uri;
       }
     } catch (IllegalArgumentException e) {
-      // reported below
+      // Fall through to the usage error.
     }
     throw CommandFailure.usage("Expected a URL such as http://127.0.0.1:8080, found " + given, "");
   }

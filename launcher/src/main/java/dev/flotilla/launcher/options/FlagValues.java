@@ -14,11 +14,17 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The parsers of values, with the limits that they have as flags. */
+/**
+ * The picocli converters for option values, which also enforce the ranges allowed on the command
+ * line.
+ */
 public final class FlagValues {
   private FlagValues() {}
 
-  /** Gives every boolean and path its parser, in the subcommands that were added so far. */
+  /**
+   * Registers the converters for booleans and paths. The registration applies only to the
+   * subcommands that have already been added.
+   */
   public static void register(CommandLine root) {
     root.registerConverter(boolean.class, text -> read(text, Booleans::parse));
     root.registerConverter(Boolean.class, text -> read(text, Booleans::parse));
@@ -27,8 +33,9 @@ public final class FlagValues {
   }
 
   /**
-   * No shell expands a ~ after {@code =}, in quotes, or in a service's unit. Release 0.3 then made
-   * a folder named ~, whose data must still be found.
+   * Parses a path, rejecting a leading {@code ~} that no shell has expanded, as happens after
+   * {@code =}, in quotes, or in a systemd unit. Release 0.3 created a directory named {@code ~} in
+   * that case, so an existing path is accepted with a warning.
    */
   static Path path(String text, Predicate<Path> exists, Consumer<String> warn) {
     if (!text.matches("~|~[^/]*/.*")) {
@@ -46,7 +53,7 @@ public final class FlagValues {
     return literal;
   }
 
-  /** For a timeout or an interval. */
+  /** Converts a timeout or a polling interval of up to one day. */
   public static final class Wait implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -55,7 +62,7 @@ public final class FlagValues {
     }
   }
 
-  /** For a duration of a schedule, which may be much longer than a wait. */
+  /** Converts a schedule or retention period, from one second to 100 years. */
   public static final class Period implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -67,7 +74,7 @@ public final class FlagValues {
     }
   }
 
-  /** For a size of one byte or more. */
+  /** Converts a size of at least one byte. */
   public static final class Size implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {
@@ -91,7 +98,10 @@ public final class FlagValues {
     }
   }
 
-  /** Picocli prints the name of any other exception. */
+  /**
+   * Wraps an error in a {@link TypeConversionException}, because picocli would print the class name
+   * of any other exception.
+   */
   private static TypeConversionException refusal(String message, InvalidValueException cause) {
     TypeConversionException refusal = new TypeConversionException(message);
     refusal.initCause(cause);

@@ -2,9 +2,13 @@ package dev.flotilla.launcher.options;
 
 import picocli.CommandLine.Option;
 
-/** {@code --memory}. The start script reads and checks it, before there is a JVM. */
+/**
+ * The {@code --memory} option. The start script reads and validates the value before it starts the
+ * JVM.
+ */
 public final class MemoryOption {
-  @SuppressWarnings("UnusedVariable") // declared for the help and for the parser
+  // Declared only so that picocli accepts and documents the option.
+  @SuppressWarnings("UnusedVariable")
   @Option(
       names = "--memory",
       paramLabel = "SIZE",

@@ -4,6 +4,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
 import picocli.CommandLine.Option;
 
+/** The {@code --output} option, which selects text or JSON output. */
 public final class OutputOption {
   public enum Format {
     text,
@@ -20,7 +21,7 @@ public final class OutputOption {
     return format == Format.json;
   }
 
-  /** Prints the document for {@code -o json}, else the text. */
+  /** Prints the document as JSON with {@code -o json}, and the lines of text otherwise. */
   public void print(Terminal terminal, Object document, String... text) {
     terminal.line(json() ? Json.text(document) : String.join(System.lineSeparator(), text));
   }

@@ -6,6 +6,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
+/**
+ * The {@code --set} and {@code --insecure} options, which override settings of the cluster file for
+ * one run.
+ */
 public final class SetOption {
   @Option(
       names = "--set",
@@ -25,7 +29,9 @@ public final class SetOption {
   }
 
   /**
-   * @param more of the form {@code path=value}, for flags that stand for a key
+   * Returns the overrides from these options and the environment.
+   *
+   * @param more further {@code path=value} settings, from options that are shorthand for a setting
    */
   public Overrides overrides(List<String> more) {
     return Overrides.of(Stream.concat(all().stream(), more.stream()).toList(), System.getenv());
@@ -39,7 +45,7 @@ public final class SetOption {
     return all;
   }
 
-  /** The flags as arguments for a child process. */
+  /** Returns these options as arguments for a child process. */
   public List<String> arguments() {
     return all().stream().flatMap(set -> Stream.of("--set", set)).toList();
   }

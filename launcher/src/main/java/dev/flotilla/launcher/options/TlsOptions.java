@@ -16,7 +16,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Options for the trusted CAs and the client certificate. */
+/** The command-line options for the trusted certificate authorities and the client certificate. */
 public final class TlsOptions {
   @Option(
       names = "--ca",
@@ -37,7 +37,7 @@ public final class TlsOptions {
   private final List<Credentials> loaded = new CopyOnWriteArrayList<>();
 
   /**
-   * The certificate files to use; empty if there is no client certificate.
+   * Returns the certificate files to use, or empty if there is no client certificate.
    *
    * @param defaults the files of the cluster in the data directory
    */
@@ -61,9 +61,9 @@ public final class TlsOptions {
   }
 
   /**
-   * The authorities of {@code --ca}, if it is given.
+   * Validates and returns the file of {@code --ca}, if the option is set.
    *
-   * @throws CommandFailure when the file is missing or wrong
+   * @throws CommandFailure if the file is missing or invalid
    */
   public Optional<Path> authorities() {
     Optional<Path> authorities = Optional.ofNullable(given(file));
@@ -76,12 +76,12 @@ public final class TlsOptions {
   }
 
   /**
-   * The TLS context; null = use the system's trust store.
+   * Returns the TLS context, or null to use the system's trust store.
    *
    * @param defaults the files of the cluster in the data directory
-   * @throws CommandFailure when a file is missing or wrong
+   * @throws CommandFailure if a file is missing or invalid
    */
-  @SuppressWarnings("resource") // watches the files until the command exits
+  @SuppressWarnings("resource") // The credentials watch their files until the command exits.
   public @Nullable SSLContext context(Optional<CertificateFiles> defaults) {
     Optional<CertificateFiles> files = files(defaults);
     if (files.isEmpty()) {
@@ -92,7 +92,7 @@ public final class TlsOptions {
   }
 
   /** Like {@link #context}, for a gRPC channel. */
-  @SuppressWarnings("resource") // watches the files until the command exits
+  @SuppressWarnings("resource") // The credentials watch their files until the command exits.
   public @Nullable SslContext grpcContext(Optional<CertificateFiles> defaults) {
     Optional<CertificateFiles> files = files(defaults);
     if (files.isPresent()) {
@@ -109,7 +109,10 @@ public final class TlsOptions {
     }
   }
 
-  /** Stops watching the certificates' files, in a process that goes on after the command. */
+  /**
+   * Stops watching the certificate files for changes. Needed only if the process outlives the
+   * command.
+   */
   public void release() {
     loaded.forEach(Credentials::close);
   }

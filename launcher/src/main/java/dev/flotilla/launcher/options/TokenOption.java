@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The login token. It is never passed as an argument, because other users can see arguments. */
+/**
+ * The {@code --token-file} option, which supplies the login token. The token itself is never passed
+ * as an argument, because other users can see a process's arguments.
+ */
 public final class TokenOption {
   @Option(
       names = "--token-file",
@@ -16,9 +19,9 @@ public final class TokenOption {
   private @Nullable Path file;
 
   /**
-   * Null when there is none.
+   * Returns the token from the file or from {@code FLOTILLA_TOKEN}, or null if there is none.
    *
-   * @throws CommandFailure when the file cannot be read
+   * @throws CommandFailure if the file cannot be read
    */
   public @Nullable String token() {
     if (file == null) {
@@ -33,7 +36,7 @@ public final class TokenOption {
     }
   }
 
-  /** The message does not show the text, which is secret. */
+  /** Strips and validates a token. The error message omits the text, which is secret. */
   private static String checked(String text, String source) {
     String token = text.strip();
     if (!token.matches("\\p{Graph}+")) {

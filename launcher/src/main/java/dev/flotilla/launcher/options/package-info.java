@@ -1,4 +1,4 @@
-/** Options that several commands share. */
+/** Command-line options (picocli mixins and converters) that several commands share. */
 @NullMarked
 package dev.flotilla.launcher.options;
 

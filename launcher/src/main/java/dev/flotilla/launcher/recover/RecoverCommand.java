@@ -38,6 +38,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla recover}, which bootstraps a group again after it has permanently lost
+ * its quorum, possibly losing writes. The data comes from the newest surviving replica, or from a
+ * generation (one history of the cluster) in a backup archive.
+ */
 @Command(
     name = "recover",
     description = {
@@ -202,7 +207,7 @@ public final class RecoverCommand implements Callable<Integer> {
     }
     terminal.line();
     terminal.line(terminal.bold("To go on, type the group's name, " + group + ":"));
-    // Unbuffered, so that a script's next command finds its own input.
+    // Read without buffering, so that input meant for a script's next command is not consumed.
     byte[] answer = new byte[MAX_ANSWER_BYTES];
     int length = 0;
     for (int next; length < answer.length && (next = in.read()) >= 0 && next != '\n'; ) {

@@ -10,12 +10,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Restarts the running balancers one at a time, and stops at the first that does not come back. */
+/**
+ * Restarts the running balancers one at a time, and aborts if a balancer does not become ready
+ * again.
+ */
 final class BalancerRestart {
   private static final String BALANCER = "{balancer}";
   private static final String HOST = "{host}";
 
-  /** What a restart observes and does. */
+  /** The access to the balancers and to the shell, which tests replace. */
   interface Ports {
     List<BalancerSummary> balancers();
 
@@ -40,10 +43,10 @@ final class BalancerRestart {
   }
 
   /**
-   * The balancers in the order of their restarts. Sentinel masters come last, so that clients move
-   * only once.
+   * Returns the running balancers in restart order. Sentinel masters come last, so that clients
+   * fail over only once.
    *
-   * @throws CommandFailure when a restart would leave the clients without a balancer
+   * @throws CommandFailure if a restart would leave the clients without a balancer
    */
   List<BalancerSummary> order() {
     List<BalancerSummary> all = ports.balancers();
@@ -102,7 +105,8 @@ final class BalancerRestart {
       }
       terminal.progress("restarting the balancer " + name);
       ports.run(commandFor(balancer));
-      // Below level 7 a balancer's start time is unknown, and readiness must suffice.
+      // Below release 0.6's feature level (the cluster-wide format version), balancers do not
+      // register their start time, so only readiness can be checked.
       await(
           () ->
               find(name)

@@ -12,7 +12,10 @@ import java.util.regex.Pattern;
 
 /** Runs an operator's shell command with a timeout, and shows the end of its output if it fails. */
 record OperatorShell(Duration timeout) {
-  /** Processes name themselves, so a name must mean nothing to a shell, nor look like an option. */
+  /**
+   * Matches the values that are safe to substitute into a command. Nodes and balancers choose their
+   * own names, so a value must not contain shell metacharacters or look like an option.
+   */
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9:_][A-Za-z0-9.:_%-]*");
 
   private static final int SHOWN_BYTES = 2_000;
@@ -27,11 +30,14 @@ record OperatorShell(Duration timeout) {
   }
 
   /**
-   * @param meanwhile is called repeatedly while the command runs
+   * Runs a command with {@code sh -c}.
+   *
+   * @param meanwhile called repeatedly while the command runs
    */
   void run(String command, Runnable meanwhile) throws InterruptedException {
     try {
-      // Not a pipe, which would break under a server that the command leaves running.
+      // Capture the output in a file, because a server that the command leaves running would get a
+      // broken pipe.
       Path output = Files.createTempFile("flotilla-restart", ".out");
       try {
         run(command, output, meanwhile);

@@ -31,7 +31,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code flotilla restart}. */
+/**
+ * Implements {@code flotilla restart}, which performs a rolling restart or, through subcommands,
+ * its individual steps. A node may stop only while it has the restart permit (a cluster-wide lock
+ * that allows one restart at a time), which the help text calls the node's turn.
+ */
 @Command(
     name = "restart",
     description = {
@@ -130,11 +134,13 @@ public final class RestartCommand implements Callable<Integer> {
 
   private void restartNodes(RestartConnection cluster, RollingRestart.Restarter restarter)
       throws InterruptedException {
-    // The cluster of flotilla up is for trying things, and may have a single node.
+    // Always allow downtime for a flotilla up cluster, which is meant for experiments and may have
+    // a single node.
     RestartSteps steps = steps(cluster, options, options.allowDowntime || exec == null);
     RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
     List<Node> nodes = restart.order(names);
-    // A name that cannot be used fails here, before the first node stops.
+    // Build all commands up front, so that a name that is unsafe in a shell fails before the first
+    // node stops.
     List<String> plan =
         nodes.stream()
             .map(node ->
@@ -247,7 +253,8 @@ public final class RestartCommand implements Callable<Integer> {
       Optional<Restart> started = steps.current().filter(it -> it.getNode() == node.id());
       terminal.whenInterrupted(
           "A reserved turn stays until it expires. Repeat the command to end it.");
-      // Without a permit, as when this is repeated, any process of the node will do.
+      // Without a permit, as when the command is repeated, the node need only be running and caught
+      // up, whether or not its process is new.
       steps.awaitReturn(
           node, started.orElse(Restart.newBuilder().setNode(node.id()).build()), () -> {});
       if (started.isPresent()) {
@@ -279,7 +286,10 @@ public final class RestartCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** Options before a subcommand would be ignored, and it might reach another cluster. */
+  /**
+   * Rejects options that precede a subcommand. The subcommand would ignore them, and might then act
+   * on the wrong cluster.
+   */
   private void requireAlone() {
     if (!Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().isEmpty()) {
       throw CommandFailure.usage(

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** The connections of a restart: to every node, and to {@code meta}. */
+/**
+ * The connections that {@code flotilla restart} uses: to every node, and to the metadata group,
+ * which stores the restart permit (a cluster-wide lock that allows one restart at a time).
+ */
 final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
   private static final int TRANSFER_MILLIS = 3_000;
@@ -32,7 +35,9 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
   private final RestartPermit permit;
 
   /**
-   * @throws CommandFailure when no node answers
+   * Connects to the cluster, using the named certificate if the cluster has TLS.
+   *
+   * @throws CommandFailure if no node responds
    */
   RestartConnection(ClusterConfig config, String certificate) {
     nodes = new ClusterConnection(config, STATUS_TIMEOUT, false, certificate);

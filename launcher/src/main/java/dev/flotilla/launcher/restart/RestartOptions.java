@@ -7,7 +7,7 @@ import java.time.Duration;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of all forms of {@code flotilla restart}. */
+/** The options shared by {@code flotilla restart} and its subcommands. */
 final class RestartOptions {
   @Mixin ClusterOption cluster = new ClusterOption();
 

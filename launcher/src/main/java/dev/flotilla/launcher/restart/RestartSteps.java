@@ -17,15 +17,23 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** What comes before and after the restart of one node, whoever restarts it. */
+/**
+ * The steps before and after the restart of one node, whether a rolling restart or an operator's
+ * script performs the restart. The steps acquire the restart permit (a lock in the metadata group
+ * that allows one restart at a time), transfer leaderships, wait for the node to catch up, and
+ * release the permit.
+ */
 final class RestartSteps {
-  /** The cluster, or a test's replacement. */
+  /** The access to the cluster, which tests replace. */
   interface Cluster {
     RestartPermit permit();
 
     ClusterView view();
 
-    /** Empty when the node did not answer. */
+    /**
+     * Requests the node to transfer all its leaderships. Returns empty if the node does not
+     * respond.
+     */
     Optional<TransferLeadershipReply> transferLeaderships(Node node);
   }
 
@@ -38,9 +46,7 @@ final class RestartSteps {
   private final Duration timeout;
   private final boolean allowDowntime;
 
-  /**
-   * @param timeout of each wait
-   */
+  /** Creates the steps. The timeout applies to each wait separately. */
   RestartSteps(
       Cluster cluster, Poller poller, Terminal terminal, Duration timeout, boolean allowDowntime) {
     this.cluster = cluster;
@@ -51,7 +57,9 @@ final class RestartSteps {
   }
 
   /**
-   * @throws CommandFailure when the cluster has no such node
+   * Returns the named node.
+   *
+   * @throws CommandFailure if the cluster has no such node
    */
   static Node find(ClusterView view, String name) {
     return view.nodes().stream()
@@ -61,7 +69,10 @@ final class RestartSteps {
             CommandFailure.notFound("There is no node " + name + ".", "See flotilla status."));
   }
 
-  /** Fails at once if no wait can help, because a group has too few voters. */
+  /**
+   * Fails immediately if a group has too few voters to keep its quorum without the node, because
+   * waiting cannot help. Only warns if downtime is allowed.
+   */
   void requireSpare(ClusterView view, Node node) {
     List<String> groups = new RestartRule(view).groupsThatNeed(node.id());
     if (groups.isEmpty()) {
@@ -75,15 +86,15 @@ final class RestartSteps {
     terminal.problem("warning: " + fact + ".");
   }
 
-  /** Why the node must not stop now; empty when it may. */
+  /** Returns the reasons why the node must not stop at present, or an empty list if it may stop. */
   List<String> check(Node node) {
     return orTrouble(() -> cluster.permit().check(node.id(), allowDowntime));
   }
 
   /**
-   * Waits until the groups of the nodes that stop with this one can spare them.
+   * Waits until the nodes that will stop together with {@code node} can also stop safely.
    *
-   * @throws CommandFailure when they cannot
+   * @throws CommandFailure on timeout
    */
   void awaitCompanions(Node node, List<Node> companions) throws InterruptedException {
     List<String> obstacles =
@@ -107,9 +118,9 @@ final class RestartSteps {
   }
 
   /**
-   * Waits for the node's turn, takes the permit, and moves the node's leaderships away.
+   * Waits until the node may stop, acquires the permit, and transfers the node's leaderships.
    *
-   * @throws CommandFailure when its turn did not come
+   * @throws CommandFailure if the permit could not be acquired in time
    */
   Restart begin(Node node, Duration validity) throws InterruptedException {
     AtomicReference<Restart> taken = new AtomicReference<>();
@@ -130,7 +141,10 @@ final class RestartSteps {
     return restart;
   }
 
-  /** A failure is no obstacle, because a node that is told to stop transfers them itself. */
+  /**
+   * Transfers the node's leaderships on a best-effort basis. A failure does not block the restart,
+   * because a node also transfers its leaderships on SIGTERM.
+   */
   private void moveLeaders(Node node) {
     String why = "";
     for (int attempt = 0; attempt <= TRANSFER_ATTEMPTS; attempt++) {
@@ -160,8 +174,8 @@ final class RestartSteps {
   /**
    * Waits until a new process of the node has caught up in all its groups.
    *
-   * @param meanwhile is called several times a second
-   * @throws CommandFailure when it has not
+   * @param meanwhile called several times per second during the wait
+   * @throws CommandFailure on timeout
    */
   void awaitReturn(Node node, Restart restart, Runnable meanwhile) throws InterruptedException {
     List<String> left =
@@ -178,7 +192,7 @@ final class RestartSteps {
     }
   }
 
-  /** The restart that somebody has started and not ended. */
+  /** Returns the restart that is in progress, if any. */
   Optional<Restart> current() throws InterruptedException {
     AtomicReference<Restart> found = new AtomicReference<>();
     requireMeta(() -> cluster.permit().current().ifPresent(found::set));
@@ -202,7 +216,10 @@ final class RestartSteps {
     }
   }
 
-  /** Returns the last obstacles, and shows those before. */
+  /**
+   * Polls until there are no obstacles, showing them as progress. Returns the obstacles that remain
+   * on timeout.
+   */
   private List<String> await(String prefix, Supplier<List<String>> obstacles)
       throws InterruptedException {
     return poller.poll(
@@ -216,7 +233,10 @@ final class RestartSteps {
         POLL_MILLIS);
   }
 
-  /** A restart makes {@code meta} change its leader, so its failures are waited out. */
+  /**
+   * Runs a call, and returns a failure of the metadata group as an obstacle so that the caller can
+   * retry. Such failures are expected, because restarts cause leader changes in that group.
+   */
   static List<String> orTrouble(Supplier<List<String>> call) {
     try {
       return call.get();

@@ -14,23 +14,33 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Restarts nodes one after the other, and stops at the first that does not come back. */
+/**
+ * Restarts nodes one at a time, and aborts if a node does not rejoin and catch up. Each restart
+ * holds the restart permit, a cluster-wide lease that excludes other restarts.
+ */
 final class RollingRestart {
-  /** Ends a node's process and has another started. It need not wait for either. */
+  /**
+   * Stops a node's process and starts a new one. An implementation need not wait for either step to
+   * complete.
+   */
   interface Restarter {
     /**
-     * @param meanwhile must be called at least every few seconds
-     * @throws CommandFailure when it failed, and is not under way any more
+     * Triggers the restart of a node.
+     *
+     * @param meanwhile a callback that must be run at least every few seconds, to renew the permit
+     * @throws CommandFailure if the restart has failed and is no longer in progress
      */
     void restart(Node node, Runnable meanwhile) throws InterruptedException;
 
-    /** Whether the restart of one node is known to stop another too. */
+    /** Returns whether restarting one node is known to stop the other node too. */
     default boolean alsoStops(Node restarted, Node other) {
       return false;
     }
   }
 
-  /** How long the permit outlives this process, if it is killed. */
+  /**
+   * How long the permit remains valid without renewal, for example after this process is killed.
+   */
   private static final Duration VALIDITY = Duration.ofMinutes(1);
 
   private final RestartSteps.Cluster cluster;
@@ -47,10 +57,11 @@ final class RollingRestart {
   }
 
   /**
-   * The nodes in the order of their restarts. Those that are down come first, because the others
-   * may have to wait for them. Leaders come last, so that leadership moves less often.
+   * Returns the nodes in restart order. Nodes that are down come first, because other nodes may
+   * have to wait for them. Leaders come last, so that leadership moves less often.
    *
-   * @param names empty = all, which must then answer: a node may be down on purpose
+   * @param names the nodes to restart, or an empty list for all nodes; all must then be responsive,
+   *     because a node may be down on purpose
    */
   List<Node> order(List<String> names) {
     ClusterView view = cluster.view();
@@ -77,7 +88,7 @@ final class RollingRestart {
     return view.groups().stream().anyMatch(group -> group.member(node.id()).isPresent());
   }
 
-  /** Refuses a restarter that would stop more of a group than the one voter whose turn it is. */
+  /** Fails if the restarter would stop more than one voter of any group simultaneously. */
   void requireMajorities(List<Node> nodes, Restarter restarter) {
     ClusterView view = cluster.view();
     for (Node node : nodes) {
@@ -104,7 +115,7 @@ final class RollingRestart {
     }
   }
 
-  /** The other nodes that stop with this one. */
+  /** Returns the other nodes that stop when the given node is restarted. */
   private static List<Node> companions(ClusterView view, Node node, Restarter restarter) {
     return view.nodes().stream()
         .filter(other -> other.id() != node.id() && restarter.alsoStops(node, other))
@@ -141,8 +152,8 @@ final class RollingRestart {
       restarter.restart(node, renewal);
       steps.awaitReturn(node, restart, renewal);
     } catch (CommandFailure e) {
-      // The rule keeps other nodes from stopping while this one is missed. One attempt is enough,
-      // because the permit expires.
+      // Releasing the permit is safe, because RestartRule prevents other nodes from stopping while
+      // their quorum depends on this one. One attempt is enough, because the permit expires.
       var _ =
           RestartSteps.orTrouble(() -> {
             cluster.permit().release(restart);
@@ -173,7 +184,7 @@ final class RollingRestart {
     return nodes.stream().map(Node::name).collect(Collectors.joining(","));
   }
 
-  /** Renews the permit when that is due. */
+  /** A callback that renews the permit whenever the renewal interval has elapsed. */
   private final class Renewal implements Runnable {
     private final Restart restart;
     private long lastNanos = poller.nanoTime();

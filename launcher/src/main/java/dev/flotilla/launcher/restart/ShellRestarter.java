@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Restarts a node by the operator's shell command. */
+/**
+ * Restarts a node by running the operator's shell command, with the node's name and host
+ * substituted for placeholders.
+ */
 final class ShellRestarter implements RollingRestart.Restarter {
   private static final String NODE = "{node}";
   private static final String HOST = "{host}";
@@ -23,14 +26,18 @@ final class ShellRestarter implements RollingRestart.Restarter {
   private final Map<String, List<InetAddress>> addresses = new HashMap<>();
 
   /**
-   * @throws CommandFailure when the command would be the same for every node
+   * Creates a restarter for a command template.
+   *
+   * @throws CommandFailure if the template has no placeholder, so that the command would be the
+   *     same for every node
    */
   ShellRestarter(String template, Duration timeout) {
     this(template, timeout, ShellRestarter::lookUp);
   }
 
   /**
-   * @param resolver gives the addresses of a host; none if it is unknown
+   * Creates a restarter with a custom resolver, which returns a host's addresses, or an empty list
+   * if the host is unknown.
    */
   ShellRestarter(String template, Duration timeout, Function<String, List<InetAddress>> resolver) {
     this.resolver = resolver;
@@ -43,7 +50,7 @@ final class ShellRestarter implements RollingRestart.Restarter {
     this.timeout = timeout;
   }
 
-  /** The command that restarts this node. */
+  /** Returns the command that restarts the node. */
   String commandFor(Node node) {
     return OperatorShell.fill(OperatorShell.fill(template, NODE, node.name()), HOST, host(node));
   }

@@ -14,13 +14,16 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Objects;
 
-/** A private file that gets its name only when it is complete and durable. */
+/**
+ * An output file with restricted permissions that is written under a temporary name, and renamed
+ * only when it is complete and durable.
+ */
 final class AtomicOutputFile implements Closeable {
   private final Path file;
   private final Path unfinished;
   private final FileChannel channel;
 
-  /** Deletes what a killed command has left of the same file. */
+  /** Creates the temporary file, replacing one that a killed command may have left behind. */
   AtomicOutputFile(Path file) {
     this.file = file.toAbsolutePath();
     unfinished = this.file.resolveSibling("." + file.getFileName() + ".unfinished");
@@ -33,7 +36,10 @@ final class AtomicOutputFile implements Closeable {
     unfinished.toFile().deleteOnExit();
   }
 
-  /** The stream has no buffer, so {@link #commit} sees every byte. */
+  /**
+   * Returns a stream to the file. The stream is unbuffered, so it need not be flushed before {@link
+   * #commit}.
+   */
   PrintStream stream() {
     return new PrintStream(Channels.newOutputStream(channel), false, StandardCharsets.UTF_8);
   }

@@ -57,6 +57,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla restore}, which bootstraps a new cluster from a backup, a snapshot or
+ * Redis RDB files. The command rebuilds each group's state locally, stages it on the empty nodes as
+ * a seed (the group's initial snapshot), and then bootstraps the groups from the seeds. Repeating
+ * the command resumes an interrupted restore. The hidden options are used by {@code flotilla up
+ * --restore}.
+ */
 @Command(
     name = "restore",
     description = {
@@ -114,27 +121,35 @@ public final class RestoreCommand implements Callable<Integer> {
       description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofSeconds(30);
 
-  /** For {@code up --restore}, which needs the answer before it has a cluster file. */
+  /**
+   * Whether to print only the backup's cluster id and keyspaces (its etcd-compatible groups), which
+   * {@code flotilla up} needs in order to write a cluster file.
+   */
   @Option(names = "--describe", hidden = true)
   private boolean describe;
 
-  /** With {@code --describe}, for {@code up --fresh}, which deletes a cluster on that answer. */
+  /**
+   * Whether {@code --describe} also verifies all data, which {@code flotilla up --fresh} requests
+   * before it deletes the existing cluster.
+   */
   @Option(names = "--read-data", hidden = true)
   private boolean readData;
 
-  // With --read-data, these are the limits of the cluster that is yet to be created; 0 = the
-  // default.
+  // The size limits of the future cluster that --read-data checks against, or 0 for the defaults.
   @Option(names = "--key-bytes", hidden = true)
   private int keyBytes;
 
   @Option(names = "--value-bytes", hidden = true)
   private int valueBytes;
 
-  /** Deleted while a repeated run can still tell that the cluster is this restore's. */
+  /**
+   * The caller's marker file for an unfinished restore. The file is deleted before the last step,
+   * while a repeated run can still recognise the cluster as the result of this restore.
+   */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
 
-  /** The {@code --set} of {@code up --restore}, which its cluster file does not have. */
+  /** The {@code --set} overrides of {@code flotilla up}, which are not in the cluster file. */
   @Option(names = "--override", hidden = true)
   private List<String> overrides = new ArrayList<>();
 
@@ -189,7 +204,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void run(ClusterConfig config) throws IOException, InterruptedException {
 
-    if (pendingFile == null) { // otherwise flotilla up has warned already
+    // With a pending file, the caller is flotilla up, which has already printed these warnings.
+    if (pendingFile == null) {
       SettingWarnings.ofFile(config).forEach(terminal::problem);
     }
     String place;
@@ -254,7 +270,8 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreTarget nodes)
       throws IOException, InterruptedException {
     terminal.whenInterrupted(REPEAT);
-    // Nodes of an earlier release could not follow a meta of a higher level.
+    // Use the highest feature level (cluster-wide format version) that all nodes support, because
+    // nodes of an earlier release could not read metadata of a higher level.
     int level = new UpgradeReport(cluster.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.interrupted();
     document.put("resumed", interrupted.isPresent());
@@ -271,7 +288,8 @@ public final class RestoreCommand implements Callable<Integer> {
     } else {
       cluster.requireSameClusterFile();
       if (source instanceof RdbRestoreSource) {
-        requireOpen(cluster, "an RDB file"); // known before the long read
+        // RDB files never have access control, so check before the long read.
+        requireOpen(cluster, "an RDB file");
       }
       ProgressMeter progress = ProgressDisplay.meter(text());
       ClusterState wanted =

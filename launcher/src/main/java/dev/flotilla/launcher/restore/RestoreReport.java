@@ -18,9 +18,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a restored cluster holds, for the operator.
+ * Summarizes the contents of a restored cluster for the operator, as text or JSON. The JSON field
+ * {@code floor} is the number at which revisions continue.
  *
- * @param imported what became of the keys of RDB files; null for a backup
+ * @param imported the import counts if the source was RDB files, or null if it was a backup
  */
 record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
   private List<RestoredCluster.Group> groups() {

@@ -54,6 +54,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+/**
+ * Implements {@code flotilla undelete}, a selective point-in-time restore. The command replays a
+ * generation (one history of the cluster) from a target (a backup storage location) in a temporary
+ * directory, and copies the selected keys into the running cluster or into a file. By default it
+ * reads the newest cut, a consistent point across all groups' logs.
+ */
 @Command(
     name = "undelete",
     description = {
@@ -71,7 +77,10 @@ import picocli.CommandLine.Parameters;
       "  flotilla undelete s3://backups/shop --key backup.key --prefix redis/ --to -1h --file old.rdb"
     })
 public final class UndeleteCommand implements Callable<Integer> {
-  /** A sequential read gains little from a block cache, and the client needs that memory. */
+  /**
+   * RocksDB settings with a small block cache, because a sequential read gains little from caching
+   * and the client needs the memory.
+   */
   private static final RocksDbResources.Options SMALL_CACHE =
       new RocksDbResources.Options(32L << 20, 16L << 20, 8L << 20, 1, 1);
 
@@ -141,7 +150,10 @@ public final class UndeleteCommand implements Callable<Integer> {
   private final Map<String, @Nullable Object> document = Json.object();
   private long overwritten;
 
-  /** Copies the keys of an unpacked backup, of which {@code sources} opens any number of passes. */
+  /**
+   * Copies the keys of a replayed backup. Each call of {@code sources} starts a new pass over the
+   * keys.
+   */
   private interface Destination {
     CopyReport copy(Function<CopyReport, KeySource> sources, ScratchFiles scratch)
         throws InterruptedException;
@@ -295,7 +307,7 @@ public final class UndeleteCommand implements Callable<Integer> {
   }
 
   private void print(CopyReport report) {
-    // A dry run counts every existing key as kept.
+    // A dry run counts every existing key as kept, even those that --overwrite would replace.
     long kept = overwrite ? 0 : report.kept();
     long written = report.written() + report.kept() - kept;
     document.putAll(

@@ -7,7 +7,10 @@ import dev.flotilla.redis.view.RedisKeys;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that choose the keys of an undelete, and their new names. */
+/**
+ * The options of {@code flotilla undelete} that select the keys to copy from a backup, and the
+ * prefix to write them under.
+ */
 final class UndeleteScope {
   @Option(
       names = "--database",
@@ -53,12 +56,15 @@ final class UndeleteScope {
     return database != null && (database < 0 || database >= CommandContext.DATABASES);
   }
 
-  /** The prefix of the stored names in the backup. */
+  /**
+   * Returns the prefix of the selected keys as stored in the backup, including any Redis database
+   * prefix.
+   */
   ByteString from() {
     return stored(database, prefix);
   }
 
-  /** The prefix that replaces {@link #from}. */
+  /** Returns the prefix that replaces {@link #from} in the copied keys. */
   ByteString into() {
     return stored(
         intoDatabase == null ? database : intoDatabase, intoPrefix == null ? prefix : intoPrefix);

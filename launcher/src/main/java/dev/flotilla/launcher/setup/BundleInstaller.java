@@ -14,14 +14,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Puts a bundle's files in place, and starts the machine's node and balancer. */
+/**
+ * Installs a bundle (one machine's cluster file and certificates, from {@code flotilla setup}), and
+ * starts the machine's node and balancer as systemd services.
+ */
 record BundleInstaller(ServiceHost host, MachineBundle bundle) {
   private static final String NAME_VARIABLE = "FLOTILLA_BALANCER_NAME=";
 
   /**
-   * A running member of a cluster is not restarted, because the others may need it for a majority.
+   * Installs the files and starts the services. A running cluster member is not restarted, because
+   * its groups may need it for a quorum.
    *
-   * @return the services that still run with an earlier cluster file
+   * @return the services that are still running with the previous cluster file
    */
   List<String> install(boolean behindNat, boolean newAuthority)
       throws IOException, InterruptedException {
@@ -63,7 +67,7 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     return isChanged ? running : List.of();
   }
 
-  /** The addresses that each unit binds, by their keys in the cluster file. */
+  /** Returns the listen addresses of each systemd unit, keyed by unit and then by setting name. */
   private Map<String, Map<String, HostPort>> services() {
     ClusterMachine machine = bundle.machine();
     Map<String, Map<String, HostPort>> services = new LinkedHashMap<>();
@@ -85,7 +89,8 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
         NAME_VARIABLE + bundle.machine().balancer().name() + "\n" + variables,
         PrivateFile.SECRET);
     if (bundle.text(MachineBundle.REVOKED).isEmpty()) {
-      Files.deleteIfExists(path(MachineBundle.REVOKED)); // it is an earlier authority's
+      // An existing CRL belongs to an earlier CA.
+      Files.deleteIfExists(path(MachineBundle.REVOKED));
     }
     for (String name : bundle.files().keySet()) {
       if (name.endsWith(".key")) {

@@ -11,7 +11,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Writes and edits a cluster file as text, so that the operator's comments and settings stay. */
+/**
+ * Generates and edits a YAML cluster file as text, so that the operator's comments and settings are
+ * preserved.
+ */
 final class ClusterFileText {
   static final int VOTERS = 3;
 
@@ -21,7 +24,7 @@ final class ClusterFileText {
 
   private ClusterFileText() {}
 
-  /** A new cluster, with one sharded group for every three machines. */
+  /** Returns the file of a new cluster, with one sharded group for every three machines. */
   static String create(String name, List<MachineAddress> addresses) {
     StringBuilder text =
         new StringBuilder(
@@ -66,7 +69,7 @@ final class ClusterFileText {
   /**
    * Appends an entry to a top-level list.
    *
-   * @param model the addresses of another entry, whose ports the new one gets
+   * @param model the addresses of an existing entry, whose ports the new entry reuses
    */
   static String add(
       String text,
@@ -79,7 +82,8 @@ final class ClusterFileText {
     model.forEach((key, endpoint) -> ports.put(key, endpoint.advertise().port()));
     ports
         .keySet()
-        .removeIf(key -> key.startsWith("namespaces.")); // a nested list, which the operator adds
+        // The namespaces are a nested list, which the operator has to add manually.
+        .removeIf(key -> key.startsWith("namespaces."));
     String entry = entry(name, address, ports).indent(last.group(1).length()).stripTrailing();
     return text.substring(0, last.end()) + "\n" + entry + text.substring(last.end());
   }
@@ -96,7 +100,10 @@ final class ClusterFileText {
     return text.substring(0, entry.start()) + text.substring(entry.end());
   }
 
-  /** Each match starts with the line break before its entry, and captures the indentation. */
+  /**
+   * Finds the entries of a top-level list. Each match starts with the line break before its entry,
+   * and captures the indentation.
+   */
   private static List<MatchResult> entries(String text, String list) {
     Matcher section = Pattern.compile("(?ms)^" + list + ":.*?(?=^\\w|\\z)").matcher(text);
     Matcher entry =

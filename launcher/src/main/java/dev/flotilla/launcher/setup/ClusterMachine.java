@@ -6,9 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A node and the balancer with the same number, such as n1 and b1, which share a machine. */
+/**
+ * A machine of a cluster that {@code flotilla setup} manages. The machine runs a node and the
+ * balancer with the same number, such as n1 and b1.
+ */
 record ClusterMachine(ClusterConfig.Node node, ClusterConfig.NamedBalancer balancer) {
-  /** A removed machine has no balancer in the file. Its node stays, because groups name it. */
+  /**
+   * Returns the machines in the cluster file, excluding removed ones. A removed machine has no
+   * balancer entry, but its node entry remains because groups refer to it.
+   */
   static List<ClusterMachine> all(ClusterConfig config) {
     return config.nodes().stream()
         .flatMap(node ->
@@ -36,7 +42,7 @@ record ClusterMachine(ClusterConfig.Node node, ClusterConfig.NamedBalancer balan
         CertificateNames.of(config, "balancer/" + balancer.name()));
   }
 
-  /** The node's addresses, by their keys in the cluster file. */
+  /** Returns the node's addresses, keyed by setting name. */
   Map<String, ClusterConfig.Endpoint> nodeEndpoints() {
     return new TreeMap<>(Map.of("grpc", node.grpc(), "http", node.http()));
   }

@@ -26,9 +26,12 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /**
- * The steps that change the running cluster.
+ * The steps of {@code flotilla setup} that act on the running cluster: initialising the cluster,
+ * and removing a machine. A machine starts its processes when its bundle (its cluster file and
+ * certificates) is installed.
  *
- * @param commands builds the parser of another command, by its name
+ * @param commands builds the picocli parser of another {@code flotilla} command, given the
+ *     command's name
  */
 record ClusterSteps(
     SetupDirectory directory,
@@ -42,8 +45,9 @@ record ClusterSteps(
       "Check that each machine has its bundle from this directory, and that no firewall blocks its ports. Then repeat the command.";
 
   /**
-   * Until access control is on, balancers admit only holders of certificates, so the cluster is
-   * never open.
+   * Bootstraps the cluster, creates the first users and waits for the balancers. Until access
+   * control is enabled, balancers admit only clients with certificates, so the cluster is never
+   * unprotected.
    *
    * @return the valid tokens, by user
    */
@@ -83,8 +87,8 @@ record ClusterSteps(
   }
 
   /**
-   * On nodes that have lost their disks, a repeat would found an empty cluster and replace the
-   * tokens.
+   * Fails unless the nodes still have the cluster's data. If they had lost their disks, a repeated
+   * run would bootstrap an empty cluster and replace the tokens.
    */
   private void requireData(ClusterConfig config, Duration timeout) throws InterruptedException {
     try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
@@ -99,7 +103,10 @@ record ClusterSteps(
     }
   }
 
-  /** A new cluster needs every balancer. Later one is enough, because a machine may be down. */
+  /**
+   * Waits until the balancers are ready. The first run requires all of them; a repeated run
+   * requires only one, because a machine may be down.
+   */
   private void awaitBalancers(
       MetaStore meta, List<ClusterMachine> machines, boolean isRepeat, Duration timeout)
       throws InterruptedException {
@@ -150,20 +157,24 @@ record ClusterSteps(
     try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
       poller.until(() -> registeredNodes(cluster).containsAll(others), JOIN_TIMEOUT, POLL_MILLIS);
     }
-    // The balancer is first, because a running one is refused, and then nothing must have changed.
+    // Remove the balancer first: that is rejected if it is still running, and nothing must have
+    // changed by then.
     removeIfKnown("balancers", machine.balancer().name());
     removeIfKnown("nodes", machine.node().name());
   }
 
   private static List<Integer> registeredNodes(ClusterConnection cluster) {
-    var _ = cluster.fetchView(); // also refreshes the layout
+    var _ = cluster.fetchView(); // Also refreshes the cached list of nodes and groups.
     return cluster.layoutMessage().getNodesList().stream()
         .filter(node -> !node.getRemoved())
         .map(KnownNode::getId)
         .toList();
   }
 
-  /** The cluster does not know a process whose bundle was never installed. */
+  /**
+   * Removes a node or balancer, ignoring a "not found" error. A process whose bundle was never
+   * installed is unknown to the cluster.
+   */
   private void removeIfKnown(String kind, String name) throws InterruptedException {
     try {
       run(kind, "remove", name);

@@ -9,9 +9,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application needs to connect.
+ * The addresses and credentials that an application needs to connect, as printed by {@code flotilla
+ * setup finish}.
  *
- * @param token null if the one in the operator's directory was revoked
+ * @param token the user's token, or null if the token stored in the operator's directory has been
+ *     revoked
  */
 record ConnectionDetails(
     List<String> sentinels,

@@ -18,9 +18,9 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
- * Turns access control on, with the users {@code root} and {@code app}, and keeps their tokens in
- * files. A user whose file is missing gets a further token. No token is ever revoked here, and
- * neither a revoked token nor a withdrawn right comes back.
+ * Enables access control for {@code flotilla setup}, creates the users {@code root} and {@code
+ * app}, and stores their tokens in files. A user whose token file is missing gets an additional
+ * token. This class never revokes a token, and never restores a revoked token or permission.
  */
 final class FirstUsers {
   static final String APP = "app";
@@ -39,8 +39,10 @@ final class FirstUsers {
   }
 
   /**
-   * @param commit applies a change to the cluster's users, and returns the result
-   * @return the tokens by user, without those that the cluster has revoked
+   * Creates the missing users and token files.
+   *
+   * @param commit applies a change to the cluster's access table, and returns the resulting table
+   * @return the tokens by user, excluding those that have been revoked
    */
   Map<String, String> create(Function<UnaryOperator<AccessTable>, AccessTable> commit)
       throws IOException {
@@ -64,7 +66,7 @@ final class FirstUsers {
   private AccessTable withUsers(AccessTable before, Map<String, String> fresh) {
     AccessTable.Builder table = before.toBuilder();
     fresh.forEach((name, token) -> {
-      // Without any user the cluster is new, and a file is left over from an earlier one.
+      // A cluster without users is new, so any token file is left over from an earlier cluster.
       if (before.getUsersCount() == 0 || !Files.exists(tokenFile(name))) {
         table.getUsersBuilderList().stream()
             .filter(user -> user.getName().equals(name))

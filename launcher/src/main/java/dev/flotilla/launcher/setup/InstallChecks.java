@@ -22,7 +22,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Refuses a bundle that is for another machine or cluster, or older than the installed one. */
+/**
+ * The checks that run before a bundle (one machine's cluster file and certificates) is installed.
+ * The checks reject a bundle that is meant for another machine or cluster, or that is older than
+ * the installed one.
+ */
 record InstallChecks(ServiceHost host, MachineBundle bundle) {
   private static final String IDENTITY = "IDENTITY";
 
@@ -62,7 +66,10 @@ record InstallChecks(ServiceHost host, MachineBundle bundle) {
     }
   }
 
-  /** Two clusters may have the same name, so only the certificate authority tells them apart. */
+  /**
+   * Fails if the machine is already set up with a different CA, or if the bundle would undo a
+   * certificate revocation. Two clusters may have the same name, so only the CA distinguishes them.
+   */
   void requireSameAuthority() throws IOException {
     Path authorities = installed(MachineBundle.AUTHORITIES);
     if (Stream.of(

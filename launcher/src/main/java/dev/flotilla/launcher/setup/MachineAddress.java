@@ -8,9 +8,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * A machine's IP address or host name.
+ * The IP address or host name of a machine in {@code flotilla setup}.
  *
- * @param host in canonical form, so that two spellings of one address are equal
+ * @param host the address in canonical form, so that different notations of one address are equal
  */
 record MachineAddress(String host) {
   private static final Pattern HOST_NAME =
@@ -21,7 +21,10 @@ record MachineAddress(String host) {
     host = literal == null ? host.toLowerCase(Locale.ROOT) : NetUtil.toAddressString(literal);
   }
 
-  /** Checks an argument without resolving it, because a name may not be in DNS yet. */
+  /**
+   * Parses and validates a command-line argument without resolving it, because a name may not be in
+   * DNS yet.
+   */
   static MachineAddress parse(String text) {
     MachineAddress address = new MachineAddress(text);
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address.host);
@@ -46,8 +49,9 @@ record MachineAddress(String host) {
   }
 
   /**
-   * An address for the cluster file. With a host name the process listens on all interfaces,
-   * because Debian resolves a machine's own name to the loopback address 127.0.1.1.
+   * Returns the YAML value of an endpoint for the cluster file. With a host name, the process
+   * listens on all interfaces, because Debian resolves a machine's own name to the loopback address
+   * 127.0.1.1.
    */
   String endpoint(int port) {
     HostPort advertised = new HostPort(host, port);

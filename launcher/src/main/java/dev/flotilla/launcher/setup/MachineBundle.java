@@ -24,10 +24,11 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * All that one machine needs in {@code /etc/flotilla}, as a ZIP file. It has no key of another
- * machine, of the admin or of the certificate authority.
+ * The cluster file and certificates that one machine needs in {@code /etc/flotilla}, which {@code
+ * flotilla setup} distributes as a ZIP file. A bundle contains no private key of another machine,
+ * of the admin or of the certificate authority.
  *
- * @param files their contents, by their paths below that directory
+ * @param files the contents of the files, keyed by path relative to {@code /etc/flotilla}
  */
 record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, String> files) {
   static final Path DIRECTORY = Path.of("/etc/flotilla");
@@ -52,8 +53,9 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
   }
 
   /**
-   * The files in the order of installation. The authority is first, so that a repeat recognizes an
-   * interrupted installation. The cluster file is last, because no service starts without it.
+   * Returns the file names in installation order. The CA certificate comes first, so that a
+   * repeated run recognizes an interrupted installation. The cluster file comes last, because no
+   * service starts without it.
    */
   private static List<String> names(
       ClusterConfig config, ClusterMachine machine, boolean hasRevoked) {
@@ -69,7 +71,7 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
     return names;
   }
 
-  /** A file's content; empty if the bundle lacks it. */
+  /** Returns a file's contents, or an empty string if the bundle lacks the file. */
   String text(String name) {
     return files.getOrDefault(name, "");
   }
@@ -79,7 +81,7 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
     try (ZipOutputStream zip = new ZipOutputStream(bytes)) {
       for (String name : files.keySet()) {
         ZipEntry entry = new ZipEntry(name);
-        entry.setTime(0); // the same files give the same bundle
+        entry.setTime(0); // Makes the archive reproducible.
         zip.putNextEntry(entry);
         zip.write(text(name).getBytes(StandardCharsets.UTF_8));
       }
@@ -88,6 +90,8 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
   }
 
   /**
+   * Reads a bundle from a ZIP stream.
+   *
    * @throws CommandFailure unless the input has exactly the files of one machine
    */
   static MachineBundle read(InputStream in) throws IOException {

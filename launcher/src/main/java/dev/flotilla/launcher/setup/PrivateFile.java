@@ -11,7 +11,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces a file atomically and durably. Nobody else can read it while it is written. */
+/**
+ * Replaces a file atomically and durably. Other users cannot read the file while it is being
+ * written.
+ */
 final class PrivateFile {
   static final String SECRET = "rw-------";
   static final String PUBLIC = "rw-r--r--";
@@ -23,7 +26,9 @@ final class PrivateFile {
   }
 
   /**
-   * @param owner null = the current user
+   * Writes a file with the given POSIX permissions.
+   *
+   * @param owner the file's owner, or null for the current user
    */
   static void write(Path file, byte[] content, String permissions, @Nullable UserPrincipal owner)
       throws IOException {

@@ -31,7 +31,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code flotilla setup}: the arguments and the output of each step. */
+/**
+ * Implements the argument parsing and output of {@code flotilla setup}, which provisions a cluster
+ * on several machines. Each machine is configured by installing its bundle, a ZIP file with the
+ * cluster file and the machine's certificates.
+ */
 @Command(
     name = "setup",
     synopsisSubcommandLabel = "COMMAND",
@@ -55,7 +59,10 @@ public final class SetupCommand implements Runnable {
   private final BiFunction<Terminal, String, CommandLine> commands;
 
   /**
-   * @param commands builds the parser of another command, by its name
+   * Creates the command.
+   *
+   * @param commands builds the picocli parser of another {@code flotilla} command, given the
+   *     command's name
    */
   public SetupCommand(Terminal terminal, BiFunction<Terminal, String, CommandLine> commands) {
     this.terminal = terminal;

@@ -22,7 +22,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The operator's directory: the cluster file, and beside it {@code tls} and {@code bundles}. */
+/**
+ * The directory on the operator's machine in which {@code flotilla setup} keeps its state: the
+ * cluster file and the subdirectories {@code tls} and {@code bundles}. A bundle is a ZIP file with
+ * the cluster file and one machine's certificates.
+ */
 final class SetupDirectory {
   private static final String DEFAULT_NAME = "production";
   private static final int MAX_MACHINES = 99;
@@ -54,7 +58,10 @@ final class SetupDirectory {
     return file.resolveSibling("bundles");
   }
 
-  /** Reads the file without the environment's overrides, which the machines would not have. */
+  /**
+   * Reads the cluster file, ignoring overrides from the environment, which would not apply on the
+   * cluster's machines.
+   */
   ClusterConfig config() throws IOException {
     if (!Files.exists(file)) {
       throw CommandFailure.usage(
@@ -88,7 +95,8 @@ final class SetupDirectory {
   }
 
   /**
-   * Writes the cluster file. One that exists is never replaced, and must agree with the arguments.
+   * Writes the cluster file if it does not exist. An existing file is never replaced, and must
+   * match the arguments.
    */
   void create(@Nullable String name, List<MachineAddress> addresses) throws IOException {
     if (Set.copyOf(addresses).size() < addresses.size()) {
@@ -131,14 +139,17 @@ final class SetupDirectory {
         .findFirst();
   }
 
-  /** The node at an address, even if its machine was removed. */
+  /** Returns the node at an address, even if its machine has been removed. */
   Optional<ClusterConfig.Node> node(MachineAddress address) throws IOException {
     return config().nodes().stream()
         .filter(node -> ClusterMachine.addressOf(node).equals(address))
         .findFirst();
   }
 
-  /** Adds a machine unless the file has it. The address of a removed machine keeps its number. */
+  /**
+   * Adds a machine to the cluster file if it is absent. A previously removed machine gets its old
+   * node number back.
+   */
   ClusterMachine add(MachineAddress address) throws IOException {
     if (machine(address).isEmpty()) {
       ClusterConfig config = config();
@@ -160,14 +171,14 @@ final class SetupDirectory {
     return machine(address).orElseThrow();
   }
 
-  /** Revokes a machine's certificates, and takes its balancer out of the file. */
+  /** Revokes a machine's certificates, and removes its balancer from the cluster file. */
   void remove(ClusterMachine machine) throws IOException {
     String text =
         ClusterFileText.remove(TextFile.read(file), "balancers", machine.balancer().name());
     for (CertificateNames holder : machine.certificates(config())) {
       if (certificates.issued().containsKey(holder.file())) {
         certificates.revoke(holder.file(), clock.instant());
-        // Otherwise flotilla cert renew would issue a valid one again.
+        // Delete the files, or flotilla cert renew would issue a valid certificate again.
         Files.deleteIfExists(tls().resolve(holder.file() + ".key"));
         Files.delete(tls().resolve(holder.file() + ".crt"));
       }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Options of the steps that run in the operator's directory. */
+/** The options of the {@code flotilla setup} subcommands that run on the operator's machine. */
 final class SetupOptions {
   @Option(
       names = {"-c", "--cluster"},

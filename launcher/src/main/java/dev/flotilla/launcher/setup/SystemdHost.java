@@ -20,7 +20,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** This machine, with its real files, sockets and systemd. */
+/**
+ * The {@link ServiceHost} that uses this machine's real file system, network interfaces and
+ * systemd.
+ */
 final class SystemdHost implements ServiceHost {
   private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);

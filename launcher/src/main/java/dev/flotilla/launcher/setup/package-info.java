@@ -1,9 +1,10 @@
 /**
- * {@code flotilla setup}: from the addresses of empty machines to a cluster with TLS and tokens.
+ * Cluster provisioning: {@code flotilla setup} turns a list of empty machines into a cluster with
+ * TLS and token authentication.
  *
- * <p>The operator's directory holds the cluster file and the certificates, and nothing else is
- * state: bundles are derived from those two. Each step checks before it writes, and can be
- * repeated.
+ * <p>The only state is the cluster file and the certificates in the operator's directory. Each
+ * machine's bundle (a ZIP file with its configuration and certificates) is derived from those
+ * files. Each step validates before it writes, and is idempotent.
  */
 @NullMarked
 package dev.flotilla.launcher.setup;

@@ -18,7 +18,10 @@ import org.jline.reader.UserInterruptException;
 import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.TerminalBuilder;
 
-/** Reads typed lines, with editing, history and completion. */
+/**
+ * The interactive front end of {@code flotilla shell}, which reads lines with JLine's editing,
+ * history and completion.
+ */
 final class Prompt {
   private static final int HISTORY_LINES = 1_000;
 
@@ -27,7 +30,9 @@ final class Prompt {
   private final LineReader reader;
 
   /**
-   * @param terminal gets a warning if the history cannot be kept
+   * Creates a prompt.
+   *
+   * @param terminal receives a warning if the history cannot be saved
    */
   Prompt(
       ShellSession session, Terminal terminal, org.jline.terminal.Terminal console, Path history) {
@@ -38,7 +43,8 @@ final class Prompt {
             .appName("flotilla")
             .terminal(console)
             .completer(new ShellCompleter(session))
-            .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true) // ! and \ belong to values
+            // Values may contain ! and \ literally.
+            .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
             .option(LineReader.Option.HISTORY_REDUCE_BLANKS, false)
             .option(LineReader.Option.HISTORY_IGNORE_SPACE, true)
             .option(LineReader.Option.INSERT_TAB, false)
@@ -56,13 +62,15 @@ final class Prompt {
 
   static void runOnConsole(ShellSession session, Terminal terminal, Map<String, String> environment)
       throws IOException, InterruptedException {
-    // The provider ffm calls the C library directly, so JLine's native libraries are not shipped.
+    // JLine's ffm provider calls the C library directly, so JLine's native libraries need not be
+    // shipped.
     try (org.jline.terminal.Terminal console =
         TerminalBuilder.builder()
             .system(true)
             .provider("ffm")
             .encoding(StandardCharsets.UTF_8)
-            .graphemeCluster(false) // asking the terminal would swallow what is typed meanwhile
+            // Probing the terminal for this feature would discard input that is typed ahead.
+            .graphemeCluster(false)
             .build()) {
       terminal.line(terminal.dim("Type help for the commands. Tab completes; Ctrl-D ends."));
       new Prompt(session, terminal, console, historyFile(environment)).run();
@@ -76,19 +84,22 @@ final class Prompt {
         .resolve("flotilla", "history");
   }
 
-  /** Lines hold keys and values. The folder protects them, because JLine replaces the file. */
+  /**
+   * Creates the history's directory with owner-only permissions, because the history contains keys
+   * and values. Restricting the file would not be enough, because JLine replaces it.
+   */
   private static void createPrivate(Path history) throws IOException {
     Path folder = Files.createDirectories(history.resolveSibling(""));
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
   }
 
-  /** Returns at {@code exit} or Ctrl-D. */
+  /** Reads and runs commands until {@code exit} or Ctrl-D. */
   void run() throws InterruptedException {
     while (!session.hasEnded()) {
       try {
         runUntilCtrlC(reader.readLine(prompt()));
       } catch (UserInterruptException _) {
-        var _ = session.takeBegun(); // Ctrl-C at the prompt only drops the command
+        var _ = session.takeBegun(); // Ctrl-C at the prompt only discards the current command.
       } catch (EndOfFileException _) {
         break;
       }
@@ -103,7 +114,10 @@ final class Prompt {
     return session.isInTransaction() ? "     txn> " : "flotilla> ";
   }
 
-  /** Runs on a virtual thread, whose interrupt also ends a read from a socket. */
+  /**
+   * Runs the input on a virtual thread that Ctrl-C interrupts. Interrupting a virtual thread also
+   * aborts a blocking socket read.
+   */
   private void runUntilCtrlC(String text) throws InterruptedException {
     Thread command = Thread.ofVirtual().name("shell-command").unstarted(() -> runPasted(text));
     AtomicBoolean interrupted = new AtomicBoolean();
@@ -119,7 +133,10 @@ final class Prompt {
     command.join();
   }
 
-  /** Pasted text may have several lines. They run until one fails. */
+  /**
+   * Runs each line of the input, which may have several lines if it was pasted, and stops at the
+   * first failure.
+   */
   private void runPasted(String text) {
     for (String line : text.isEmpty() ? List.of("") : text.lines().toList()) {
       if (session.run(line) != ExitCode.DONE || session.hasEnded() || Thread.interrupted()) {

@@ -5,12 +5,15 @@ import dev.flotilla.launcher.habits.RedisWords;
 import java.util.List;
 import java.util.Optional;
 
-/** Advice for a line that was written for redis-cli. */
+/** Suggests the {@code flotilla shell} equivalent of a line that was written for redis-cli. */
 final class RedisHints {
   private RedisHints() {}
 
   /**
-   * @param name in lower case, of no command of the shell
+   * Returns a hint for a command that the shell does not know, or empty if it is not a Redis
+   * command either.
+   *
+   * @param name the command name in lower case
    */
   static Optional<String> forCommand(String name) {
     if (!RedisWords.isCommand(name)) {
@@ -33,7 +36,9 @@ final class RedisHints {
   }
 
   /**
-   * @param surplus the words behind the value of a set
+   * Returns a hint that translates the options of a Redis SET, or empty if they have no equivalent.
+   *
+   * @param surplus the unexpected arguments after the value
    */
   static Optional<String> forSet(List<String> surplus) {
     return RedisSetOptions.parse(surplus)

@@ -24,6 +24,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
+/**
+ * Implements {@code flotilla shell}, which runs other commands in this process, reading them from
+ * an interactive prompt or from a pipe.
+ */
 @Command(
     name = "shell",
     description = {
@@ -53,9 +57,12 @@ import picocli.CommandLine.Spec;
 public final class ShellCommand implements Callable<Integer> {
   private static final Set<String> OTHER_NAMES_OF_CLUSTER = Set.of("--balancer", "--config");
 
-  /** Builds command lines. The tree of commands contains this one, so it cannot be named here. */
+  /**
+   * Builds the picocli parsers of the other commands. The factory is injected to avoid a dependency
+   * cycle, because the command tree contains the shell.
+   */
   public interface Commands {
-    /** A command line with the command of this name, or with all if there is none. */
+    /** Returns a parser that has only the named command, or all commands if the name is unknown. */
     CommandLine of(Terminal terminal, String name);
   }
 
@@ -83,7 +90,8 @@ public final class ShellCommand implements Callable<Integer> {
   }
 
   @Override
-  @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
+  // Since Java 25, System.console() again returns null without a terminal.
+  @SuppressWarnings("SystemConsoleNull")
   public Integer call() throws IOException, InterruptedException {
     ShellSession session = new ShellSession(commands, terminal, givenOptions());
     Console console = System.console();
@@ -139,7 +147,10 @@ public final class ShellCommand implements Callable<Integer> {
     return first == ExitCode.DONE ? last : first;
   }
 
-  /** Standard input for the commands, which would otherwise take the next lines for their data. */
+  /**
+   * A standard input that always fails, so that a command cannot consume the shell's next lines as
+   * its data.
+   */
   private static final class TakenInput extends InputStream {
     @Override
     public int read() throws IOException {

@@ -17,7 +17,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Completes commands, options, the values that an option allows, and sharded keys. */
+/**
+ * Provides tab completion in {@code flotilla shell} for commands, options, option values and keys.
+ */
 final class ShellCompleter implements Completer {
   private static final int MAX_KEYS = 100;
   private static final Set<String> TAKE_A_KEY =
@@ -38,7 +40,9 @@ final class ShellCompleter implements Completer {
   }
 
   /**
-   * @param before the words before the one that is being typed
+   * Returns the completions of the word that is being typed.
+   *
+   * @param before the preceding words on the line
    */
   List<String> candidates(List<String> before, String partialWord) {
     List<String> words = before.stream().dropWhile(Set.of("flotilla", "help")::contains).toList();
@@ -81,7 +85,10 @@ final class ShellCompleter implements Completer {
     return found.stream().filter(word -> word.startsWith(partialWord)).sorted().toList();
   }
 
-  /** None if the cluster does not answer soon, or the caller may not list the prefix. */
+  /**
+   * Lists keys with the prefix. Returns an empty list if the cluster does not respond quickly, or
+   * the user may not list the prefix.
+   */
   private List<String> keys(String prefix) {
     ByteArrayOutputStream listed = new ByteArrayOutputStream();
     session.execute(
@@ -96,8 +103,8 @@ final class ShellCompleter implements Completer {
         lines.stream()
             .map(line -> JsonMapper.shared().readTree(line).path("key").asString(""))
             .filter(key -> !key.isEmpty() && key.chars().noneMatch(Character::isISOControl));
-    // The keys that were left out may share less than these do. The prefix itself keeps Tab from
-    // inserting what these share.
+    // If the list is truncated, its keys may have a longer common prefix than all matching keys do.
+    // Adding the typed prefix as a candidate keeps Tab from inserting that longer prefix.
     return (lines.size() < MAX_KEYS ? keys : Stream.concat(Stream.of(prefix), keys))
         .distinct()
         .toList();

@@ -19,15 +19,21 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** Runs lines as commands, one at a time. */
+/**
+ * The interpreter of {@code flotilla shell}. Runs input lines as commands, one at a time, and
+ * tracks line continuations and the open transaction.
+ */
 final class ShellSession {
-  /** These take over the process's signals, or need a JVM with other options. */
+  /**
+   * The commands that cannot run in the shell, because they install signal handlers or need
+   * different JVM options.
+   */
   static final Set<String> OWN_PROCESS =
       Set.of(
           "up node balancer demo lock elect backup restore undelete recover bench simulate shell"
               .split(" "));
 
-  /** The same, for commands that do so only with an option. */
+  /** The commands that cannot run in the shell with a particular option, mapped to that option. */
   private static final Map<String, String> OWN_PROCESS_WITH =
       Map.of("logs", "--follow", "import", "--etcd");
 
@@ -35,7 +41,7 @@ final class ShellSession {
 
   private static final int MAX_CONTINUED_LINES = 1_000;
 
-  /** Room for the largest value, with its quotes. */
+  /** The maximum size of a command, which is enough for the largest value with its quoting. */
   static final int MAX_LINE_BYTES = 8 << 20;
 
   private final ShellCommand.Commands commands;
@@ -43,16 +49,18 @@ final class ShellSession {
   private final Map<String, String> defaults;
   private volatile boolean ended;
 
-  /** The lines so far of a command that is continued. */
+  /** The lines read so far of a command that is continued with a backslash. */
   private final StringBuilder begun = new StringBuilder();
 
   private int begunLines;
 
-  /** Null outside of {@code begin} and {@code commit}. */
+  /** The open transaction, or null outside {@code begin} and {@code commit}. */
   private volatile @Nullable ShellTransaction transaction;
 
   /**
-   * @param defaults values of options, by name, for the commands that do not give them
+   * Creates a session.
+   *
+   * @param defaults the default option values for all commands, by option name
    */
   ShellSession(ShellCommand.Commands commands, Terminal terminal, Map<String, String> defaults) {
     this.commands = commands;
@@ -60,17 +68,23 @@ final class ShellSession {
     this.defaults = Map.copyOf(defaults);
   }
 
-  /** Whether a line has said {@code exit}. */
+  /** Returns whether the session has ended, normally through {@code exit}. */
   boolean hasEnded() {
     return ended;
   }
 
-  /** The command with this name; all commands if there is none. */
+  /**
+   * Returns the root command's specification with only the named subcommand, or with all
+   * subcommands if the name is unknown.
+   */
   CommandSpec tree(String name) {
     return commands.of(terminal, name).getCommandSpec();
   }
 
-  /** Whether the last line has ended with a backslash, so that its command waits for more. */
+  /**
+   * Returns whether the last line ended with a backslash, so that the command continues on the next
+   * line.
+   */
   boolean isContinued() {
     return begunLines > 0;
   }
@@ -80,7 +94,7 @@ final class ShellSession {
   }
 
   /**
-   * Call after the last line. It reports a transaction that lacks its commit.
+   * Ends the session after the last line, reporting an uncommitted transaction as an error.
    *
    * @return the exit code
    */
@@ -94,7 +108,7 @@ final class ShellSession {
         CommandFailure.usage("The transaction has no commit.", "Nothing of it was sent."));
   }
 
-  /** Forgets a command that is continued, and returns its lines. */
+  /** Returns and clears the buffered lines of the current command. */
   String takeBegun() {
     String lines = begun.toString();
     begun.setLength(0);
@@ -110,7 +124,7 @@ final class ShellSession {
   int run(String line) {
     begun.append(isContinued() ? "\n" : "").append(line);
     if (++begunLines > MAX_CONTINUED_LINES || begun.length() > MAX_LINE_BYTES) {
-      ended = true; // the rest of the command must not run as commands of its own
+      ended = true; // The command's remaining lines must not run as separate commands.
       var _ = takeBegun();
       return report(
           terminal, CommandFailure.usage("A command has more than 1,000 lines or 8 MiB.", ""));
@@ -118,7 +132,10 @@ final class ShellSession {
     return ShellWords.isContinued(begun.toString()) ? ExitCode.DONE : runBegun();
   }
 
-  /** Runs the lines so far. At the end of the input, this reports a command that lacks its end. */
+  /**
+   * Runs the buffered lines as one command and returns the exit code. Reports an error if the
+   * command is incomplete, as can happen at the end of the input.
+   */
   int runBegun() {
     try {
       String line = takeBegun();
@@ -130,7 +147,7 @@ final class ShellSession {
       List<String> words =
           new ArrayList<>(ShellWords.split(line, text -> terminal.problem("warning: " + text)));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
-        words.removeFirst(); // pasted from the manual or from a message
+        words.removeFirst(); // The line was probably pasted from the manual or from a message.
       }
       if (words.isEmpty()) {
         return ExitCode.DONE;
@@ -166,7 +183,9 @@ final class ShellSession {
     if (!words.getFirst().equals("begin")) {
       throw CommandFailure.usage("No transaction is open.", "One starts with begin.");
     }
-    transaction = new ShellTransaction(); // also after a mistake, or its lines would run alone
+    // Open the transaction even if the begin line is invalid, or the following lines would run
+    // outside a transaction.
+    transaction = new ShellTransaction();
     if (words.size() > 1) {
       throw CommandFailure.usage("begin takes nothing; options belong to commit.", "Type abort.");
     }
@@ -277,7 +296,7 @@ final class ShellSession {
         hint.orElse("See: " + command.qualifiedName().replaceFirst("flotilla", "help")));
   }
 
-  /** Ends the threads that watch a command's certificates. */
+  /** Stops the threads that watch a command's certificate files. */
   private static void release(CommandSpec spec) {
     if (spec.userObject() instanceof TlsOptions tls) {
       tls.release();

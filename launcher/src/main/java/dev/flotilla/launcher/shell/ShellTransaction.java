@@ -14,11 +14,14 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The lines between {@code begin} and {@code commit}, as the input of {@code flotilla txn}. */
+/**
+ * Collects the commands between {@code begin} and {@code commit} in {@code flotilla shell}, and
+ * converts them to the JSON input of {@code flotilla txn}.
+ */
 final class ShellTransaction {
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
-  /** The commands that a transaction can have, and their operations. */
+  /** The commands that are allowed in a transaction, mapped to their JSON operation names. */
   private static final Map<String, String> OPERATIONS =
       Map.of("get", "get", "set", "put", "delete", "delete", "incr", "add", "expire", "touch");
 
@@ -28,7 +31,7 @@ final class ShellTransaction {
   private long chars;
   private boolean spoiled;
 
-  /** Adds an operation in JSON. The commit checks it. */
+  /** Adds an operation in JSON, which is validated only at commit. */
   void add(String json) {
     if (operations.size() == MAX_OPERATIONS
         || chars + json.length() > ShellSession.MAX_LINE_BYTES) {
@@ -38,7 +41,7 @@ final class ShellTransaction {
     operations.add(json);
   }
 
-  /** Adds one of {@link #COMMANDS}. */
+  /** Adds a parsed command, which must be one of {@link #COMMANDS}. */
   void add(ParseResult command) {
     String name = command.commandSpec().name();
     String key = command.matchedPositionalValue(0, "");
@@ -91,13 +94,18 @@ final class ShellTransaction {
     }
   }
 
-  /** A line was refused. The others must not take effect without it. */
+  /**
+   * Makes the commit fail after a line was rejected, because the other lines must not take effect
+   * without it.
+   */
   void spoil() {
     spoiled = true;
   }
 
   /**
-   * @throws CommandFailure if a line was refused
+   * Returns the operations as input for {@code flotilla txn}.
+   *
+   * @throws CommandFailure if a line was rejected
    */
   InputStream input() {
     if (spoiled) {

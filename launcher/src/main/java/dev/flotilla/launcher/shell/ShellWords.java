@@ -11,17 +11,21 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 
 /**
- * Splits a line into words by the quoting rules of sh, and expands nothing. Where sh would drop
- * quotes or backslashes that look like data, it refuses JSON, and warns of any other word.
+ * Splits a line of {@code flotilla shell} into words by the quoting rules of sh, without any
+ * expansion. If those rules would drop quotes or backslashes that look like part of the data, a
+ * JSON value is rejected and any other word causes a warning.
  */
 final class ShellWords {
-  /** In sh these end a command. Taken as text, they would become keys and values by mistake. */
+  /**
+   * The characters that are operators in sh. They are rejected outside quotes, because they would
+   * otherwise end up in keys and values by mistake.
+   */
   private static final String OPERATORS = "|&;<>";
 
-  /** A part of a word without any of these needs no quotes. */
+  /** The characters that need quoting. Quotes around text without any of them are redundant. */
   private static final String NEED_QUOTES = OPERATORS + " \t\n'\"\\#$`*?~!()";
 
-  /** What {@code printf %q} puts a backslash before. */
+  /** The characters that {@code printf %q} escapes with a backslash. */
   private static final String ESCAPABLE = NEED_QUOTES + "[]{},^";
 
   private static final int MAX_SHOWN = 200;
@@ -34,12 +38,16 @@ final class ShellWords {
   private @Nullable CommandFailure refusal;
   private @Nullable String warning;
 
-  /** Where JSON was last looked for. The words within one pair of brackets share that place. */
+  /**
+   * The offset of the last check for JSON. All words within one pair of brackets have the same
+   * offset, so the check is not repeated for them.
+   */
   private int checkedForJson = -1;
 
-  /** How many unquoted brackets are open, and where the word with the first one begins. */
+  /** The number of unquoted brackets that are open. */
   private int brackets;
 
+  /** The start offset of the word that contains the outermost open bracket. */
   private int bracketWord;
 
   private ShellWords(String line) {
@@ -55,10 +63,13 @@ final class ShellWords {
   }
 
   /**
-   * @param line may have several lines, if each but the last {@linkplain #isContinued is continued}
-   * @param warn is told of the first word that has lost characters
-   * @throws CommandFailure for an open quote, an operator of sh outside quotes, or JSON that would
-   *     lose its quotes
+   * Splits a command into words.
+   *
+   * @param line the command, which may span several lines if each but the last {@linkplain
+   *     #isContinued is continued}
+   * @param warn receives a warning about the first word that lost quotes or backslashes
+   * @throws CommandFailure for an unclosed quote, an unquoted sh operator, or JSON that would lose
+   *     its quotes
    */
   static List<String> split(String line, Consumer<String> warn) {
     ShellWords read = new ShellWords(line);
@@ -71,7 +82,9 @@ final class ShellWords {
     return read.words;
   }
 
-  /** Whether the next line belongs to this one, even if this one will be refused. */
+  /**
+   * Returns whether the line ends with a line continuation, even if the line is otherwise invalid.
+   */
   static boolean isContinued(String line) {
     return line.endsWith("\\") && new ShellWords(line).continued;
   }
@@ -80,7 +93,10 @@ final class ShellWords {
     return c == ' ' || c == '\t';
   }
 
-  /** Skips a backslash at the end of a line. */
+  /**
+   * Skips a line continuation (a backslash at the end of a line), and returns whether there was
+   * one.
+   */
   private boolean skipLineBreak() {
     if (line.charAt(at) != '\\' || (at + 1 < line.length() && line.charAt(at + 1) != '\n')) {
       return false;
@@ -95,7 +111,10 @@ final class ShellWords {
     return true;
   }
 
-  /** Whether an object or an array begins here, bare or in double quotes, and ends with a word. */
+  /**
+   * Returns whether a JSON object or array, unquoted or in double quotes, starts at the given
+   * offset and ends at a word boundary.
+   */
   private boolean beginsJson(int word) {
     boolean isQuoted = line.startsWith("\"", word);
     int start = isQuoted ? word + 1 : word;
@@ -126,7 +145,10 @@ final class ShellWords {
     private boolean hasQuotes;
     private boolean wordsAfterQuotes;
 
-    /** Whether its quotes look like data, should it have unquoted text too. */
+    /**
+     * Whether the word's quotes look like data rather than shell quoting. Matters only if the word
+     * also has unquoted text.
+     */
     private boolean oddQuotes;
 
     private boolean losesCharacters;
@@ -179,7 +201,8 @@ final class ShellWords {
     }
 
     private void quoted(char quote) {
-      // Scripts quote what they insert into a key, as in user/"42", whether it needs that or not.
+      // Treat a quote after a slash as intended: scripts routinely quote what they insert into a
+      // key, as in user/"42".
       boolean needed = at - 2 >= start && line.charAt(at - 2) == '/';
       while (at < line.length() && line.charAt(at) != quote) {
         if (quote == '\'' || !skipLineBreak()) {
@@ -196,13 +219,16 @@ final class ShellWords {
         return;
       }
       at++;
-      // SQL and CSV double a quote to keep it.
+      // A doubled quote is probably an SQL or CSV escape, but sh drops both quotes.
       losesCharacters |= at < line.length() && line.charAt(at) == quote;
       oddQuotes |= !needed || wordsAfterQuotes || (brackets > 0 && bracketWord == start);
       hasQuotes = true;
     }
 
-    /** Shows the word in quotes that keep it. JSON goes on to its last bracket. */
+    /**
+     * Returns advice on how to quote the word so that it is preserved. Inside brackets, the
+     * suggestion extends to the line's last closing bracket.
+     */
     private String quoting() {
       int end = brackets > 0 ? Math.max(line.lastIndexOf('}'), line.lastIndexOf(']')) + 1 : at;
       String typed = line.substring(from, Math.max(at, end));

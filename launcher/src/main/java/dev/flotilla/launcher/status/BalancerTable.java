@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Balancers as text. */
+/** Formats the list of balancers for {@code flotilla balancers} and {@code flotilla status}. */
 public final class BalancerTable {
   private BalancerTable() {}
 
@@ -37,7 +37,7 @@ public final class BalancerTable {
     return cell.isEmpty() ? "-" : cell;
   }
 
-  /** One line for the status, and one for each warning. */
+  /** Returns a one-line summary of the balancers' states, followed by a line for each warning. */
   public static String summary(List<BalancerSummary> balancers) {
     return balancers.isEmpty()
         ? "No running balancer is known. HTTP, Redis and etcd clients need one."

@@ -23,17 +23,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Shows a change until it is done. The cluster does the work, so Ctrl-C ends only the display. */
+/**
+ * Displays the progress of a topology change, such as adding a group, and of its moves (slot
+ * migrations) until the change is complete. The cluster carries out the change, so Ctrl-C stops
+ * only the display.
+ */
 public final class ChangeDisplay {
   private static final long POLL_MILLIS = 250;
 
-  /** Long enough for an election in {@code meta}, or the restart of a balancer. */
+  /**
+   * How long polls may keep failing before the command gives up. Covers an election in the metadata
+   * group or the restart of a balancer.
+   */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
-  /** The longest that one command follows a change. */
+  /** The maximum time for which a command waits for a change. */
   private static final Duration MAX_WAIT = Duration.ofDays(7);
 
-  /** Without a terminal, progress is a line in a log. */
+  /** The interval between progress lines when the output is not a terminal. */
   private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final String GOES_ON = "The change goes on. Repeat the command to follow it.";
@@ -59,7 +66,7 @@ public final class ChangeDisplay {
     this.nanoTime = nanoTime;
   }
 
-  /** Whether no slot moves or waits to, and no group is being founded. */
+  /** Returns whether no slot migration is running or pending, and all groups are active. */
   public static boolean slotsAreSettled(Overview overview) {
     return overview.progress().slotsLeft() == 0
         && overview.progress().moves().isEmpty()
@@ -67,10 +74,13 @@ public final class ChangeDisplay {
   }
 
   /**
-   * Prints the result of a change, and follows it unless the flags say otherwise.
+   * Prints the accepted change, and waits for it to complete unless {@code --dry-run} or {@code
+   * --no-wait} is set.
    *
-   * @param ended whether nothing of the change is left to do
-   * @param holds whether the cluster is then as the change wanted it
+   * @param ended tests whether no work for the change remains
+   * @param holds tests whether the final state is the requested one; if not, another command has
+   *     reversed the change
+   * @return the exit code
    */
   public int show(
       ChangeResult change,
@@ -101,7 +111,9 @@ public final class ChangeDisplay {
     return ExitCode.DONE;
   }
 
-  /** Shows progress until the change has ended, and returns the cluster as it is then. */
+  /**
+   * Shows progress until the change has finished, and returns the final overview of the cluster.
+   */
   public Overview await(Terminal text, Predicate<Overview> ended) throws InterruptedException {
     answeredNanos = nanoTime.getAsLong();
     loggedNanos = answeredNanos;
@@ -146,7 +158,10 @@ public final class ChangeDisplay {
             change.seconds() == 0 ? "" : ", in about " + Amounts.seconds(change.seconds()));
   }
 
-  /** For {@code status}: the progress, and a line for each move. Empty when nothing changes. */
+  /**
+   * Returns the lines for {@code flotilla status}: the overall progress, and one line per move. The
+   * list is empty if no change is in progress.
+   */
   public static List<String> lines(Overview.Progress progress) {
     if (progress.done()) {
       return List.of();
@@ -170,7 +185,7 @@ public final class ChangeDisplay {
     return lines;
   }
 
-  /** As in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}. */
+  /** Formats the progress, as in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}. */
   static String line(Overview.Progress progress) {
     StringJoiner line = new StringJoiner("; ");
     String left =

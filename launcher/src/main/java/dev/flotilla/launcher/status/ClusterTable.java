@@ -31,7 +31,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A table with one row per replica of a cluster. */
+/**
+ * Formats the output of {@code flotilla status} as text or JSON: a table with one row per replica,
+ * summary lines, and the findings (diagnosed problems) with advice.
+ */
 public final class ClusterTable {
   private final ClusterConfig config;
   private final ClusterView view;
@@ -71,7 +74,7 @@ public final class ClusterTable {
   }
 
   /**
-   * The table, followed by what is wrong and what to do about it.
+   * Returns the table, followed by the summary lines and the findings.
    *
    * @param arguments options that select this cluster, appended to suggested commands
    */
@@ -132,7 +135,10 @@ public final class ClusterTable {
     return FileBalancers.all(config).stream().anyMatch(each -> each.redisStale() != null);
   }
 
-  /** For a balancer in any of the nodes' sites. */
+  /**
+   * Returns the staleness bound of the stale-read Redis port. Uses the longest round trip between
+   * sites (data centers), so the bound holds for a balancer in any of the nodes' sites.
+   */
   private static long staleReadsMillis(ClusterView view) {
     return RedisOptions.staleMillis(SiteRoundTrip.longestNanos(view.roundTrips()));
   }
@@ -141,7 +147,10 @@ public final class ClusterTable {
     return "Reads at the port balancer.redis-stale may be " + millis + " ms old.";
   }
 
-  /** Empty while no key is locked. */
+  /**
+   * Returns a line about the keys that transactions have locked, or an empty list if there are
+   * none.
+   */
   public static List<String> lockLines(List<GroupLocks> oldestFirst) {
     long keys = oldestFirst.stream().mapToLong(GroupLocks::locks).sum();
     return oldestFirst.stream()
@@ -159,7 +168,10 @@ public final class ClusterTable {
         .toList();
   }
 
-  /** The worst target's age, and a line for each target. */
+  /**
+   * Returns a line with the highest backup age of all targets (backup storage locations), followed
+   * by a line for each target.
+   */
   public static List<String> backupLines(
       List<BackupTarget> targets, @Nullable Long worstAgeMillis) {
     if (targets.stream().anyMatch(target -> !target.ageKnown())) {
@@ -189,7 +201,10 @@ public final class ClusterTable {
         : "the newest restorable point is " + Amounts.seconds(millis / 1_000) + " old";
   }
 
-  /** Empty when every node has replicas and nothing changes. */
+  /**
+   * Returns lines about nodes without replicas and about the topology change in progress, if there
+   * are any.
+   */
   public static List<String> changes(List<String> spareNodes, Overview.Progress progress) {
     List<String> lines = new ArrayList<>();
     if (!spareNodes.isEmpty()) {
@@ -199,7 +214,7 @@ public final class ClusterTable {
     return lines;
   }
 
-  /** The local time of day, to the second. */
+  /** Formats a timestamp as the local time of day, to the second. */
   public static String time(long millis) {
     return String.format(Locale.ROOT, "%tT", millis);
   }
@@ -226,8 +241,8 @@ public final class ClusterTable {
   }
 
   /**
-   * The number of entries between the replica's applied index and the group's highest known commit
-   * index.
+   * Returns the number of entries between the replica's applied index and the group's highest known
+   * commit index.
    */
   private static long lag(Row row) {
     return Math.max(0, row.group().commitIndex() - row.member().replica().getAppliedIndex());
@@ -261,7 +276,10 @@ public final class ClusterTable {
     return document;
   }
 
-  /** A document of the given list, followed by what is wrong with the cluster. */
+  /**
+   * Returns a JSON document with the given list under {@code name}, the leaderless groups, and the
+   * findings.
+   */
   public static Map<String, @Nullable Object> document(
       String name, List<?> list, ClusterView view) {
     List<String> leaderless =
@@ -295,7 +313,7 @@ public final class ClusterTable {
         "kind", row.group().kind().text(),
         "pid", member.node().status().getPid(),
         "role", member.state().name(),
-        "part", member.state().name(), // its earlier name
+        "part", member.state().name(), // The former name of "role", kept for compatibility.
         "term", member.replica().getTerm(),
         "leader", leader == 0 ? null : config.nodeName(leader),
         "commitIndex", member.replica().getCommitIndex(),

@@ -6,11 +6,11 @@ import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.util.Objects;
 
-/** The groups, as {@code flotilla groups} lists them. */
+/** Formats the list of Raft groups for {@code flotilla groups}. */
 public final class GroupTable {
   private GroupTable() {}
 
-  /** The table of groups, and what is under way. */
+  /** Returns the table of groups, followed by the progress of any running topology change. */
   public static String text(Terminal terminal, Overview overview) {
     Table table =
         new Table(

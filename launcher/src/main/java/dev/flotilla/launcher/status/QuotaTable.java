@@ -11,7 +11,10 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
-/** Quotas as text. */
+/**
+ * Formats quotas (storage limits on key prefixes) for the command line. An allowance is extra
+ * capacity that a quota is granted when an upgrade recounts its usage by stricter rules.
+ */
 public final class QuotaTable {
   private QuotaTable() {}
 
@@ -47,7 +50,7 @@ public final class QuotaTable {
         : quota.remark();
   }
 
-  /** A line for each quota whose limit a recount has raised. */
+  /** Returns a line for each quota that has an allowance. */
   public static List<String> allowances(List<QuotaStatus> quotas) {
     return quotas.stream()
         .filter(quota -> quota.allowanceBytes() > 0)
@@ -60,12 +63,16 @@ public final class QuotaTable {
         .toList();
   }
 
-  /** For the status, whose findings name the quotas that are full. Empty without a quota. */
+  /**
+   * Returns the summary for {@code flotilla status}, or an empty list if there are no quotas. Full
+   * quotas are not listed here, because the status reports them as problems.
+   */
   public static List<String> summary(List<QuotaStatus> quotas) {
     if (quotas.isEmpty()) {
       return List.of();
     }
     QuotaStatus fullest = Collections.max(quotas, Comparator.comparingLong(QuotaStatus::percent));
+    // The silent groups are those that did not report their usage.
     String use =
         fullest.silentGroups().isEmpty()
             ? "The fullest is '%s', at %d %%".formatted(fullest.prefix(), fullest.percent())

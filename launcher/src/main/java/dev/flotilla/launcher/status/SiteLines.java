@@ -5,11 +5,14 @@ import dev.flotilla.control.operations.Site;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What {@code flotilla status} says about sites. */
+/**
+ * Formats the section of {@code flotilla status} about sites (data centers), including the effect
+ * of losing each site.
+ */
 public final class SiteLines {
   private SiteLines() {}
 
-  /** Empty without sites. */
+  /** Returns a heading and a line per site, or an empty list if there are no sites. */
   public static List<String> of(List<Site> sites) {
     List<String> lines = new ArrayList<>();
     if (!sites.isEmpty()) {

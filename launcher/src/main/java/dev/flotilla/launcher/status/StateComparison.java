@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * applied index must have equal hashes.
  */
 public final class StateComparison {
-  /** Indexes kept per group. Replicas do not return to older ones. */
+  /**
+   * The number of applied indexes that are remembered per group. The lowest are dropped first,
+   * because applied indexes only increase.
+   */
   private static final int MAX_INDEXES = 10_000;
 
   private static final class GroupHashes {
@@ -36,9 +39,9 @@ public final class StateComparison {
    * The result for one group.
    *
    * @param same replicas that were compared and agree with the majority
-   * @param index the last index at which several replicas were compared; 0 = none
+   * @param index the last index at which several replicas were compared, or 0 if there is none
    * @param differing replicas whose hash differs from the majority's
-   * @param notCompared replicas that were never seen at the same index as another one
+   * @param notCompared replicas that were never seen at the same index as another replica
    */
   public record Verdict(
       String group,
@@ -52,7 +55,7 @@ public final class StateComparison {
 
   /** Polls the replicas until the comparison is complete. Returns false on timeout. */
   public boolean poll(ClusterConnection cluster, Duration timeout) throws InterruptedException {
-    // During the pause, followers learn the latest commit index and apply up to it.
+    // Between polls, followers receive the latest commit index and apply up to it.
     return Poller.SYSTEM.until(
         () -> {
           add(cluster.config(), cluster.fetchView());
@@ -76,7 +79,8 @@ public final class StateComparison {
   }
 
   /**
-   * @param hash null = the replica reported none
+   * Records a replica's state hash at an applied index. The hash is null if the replica did not
+   * report one.
    */
   void add(String group, String node, long index, @Nullable String hash) {
     GroupHashes seen = groups.computeIfAbsent(group, none -> new GroupHashes());
@@ -104,7 +108,7 @@ public final class StateComparison {
     }
   }
 
-  /** Whether, in every group, all replicas were compared or one is known to differ. */
+  /** Returns whether, in every group, all replicas were compared or one is known to differ. */
   boolean isComplete() {
     return groups.values().stream()
         .allMatch(seen -> !seen.differing.isEmpty() || seen.compared.containsAll(seen.nodes));

@@ -1,6 +1,6 @@
 /**
- * The state of a running cluster, as several commands show it: its tables, the progress of a
- * change, and the comparison of replicas.
+ * Cluster status reporting that several commands share: status tables, the progress of a topology
+ * change, and the comparison of replicas' state hashes.
  */
 @NullMarked
 package dev.flotilla.launcher.status;

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.terminal;
 import java.util.List;
 import java.util.Locale;
 
-/** Sizes and times, rounded for people. */
+/** Formats sizes and durations in rounded, human-readable units. */
 public final class Amounts {
   private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
 

@@ -2,6 +2,7 @@ package dev.flotilla.launcher.terminal;
 
 import java.util.List;
 
+/** Prints the startup banner of {@code flotilla up}. */
 public final class Banner {
   private Banner() {}
 

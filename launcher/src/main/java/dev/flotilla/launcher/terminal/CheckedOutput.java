@@ -9,7 +9,10 @@ import java.nio.channels.Pipe;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Standard output that remembers failed writes, which {@link java.io.PrintStream} hides. */
+/**
+ * Wraps standard output and records write failures, which {@link java.io.PrintStream} would
+ * swallow.
+ */
 public final class CheckedOutput extends FilterOutputStream {
   private volatile @Nullable IOException failure;
 
@@ -45,7 +48,10 @@ public final class CheckedOutput extends FilterOutputStream {
     return ExitCode.FAILED;
   }
 
-  /** The JDK tells the cause only by a text in the user's language, so this breaks a pipe too. */
+  /**
+   * Returns whether the failure is a broken pipe. The JDK reports the cause only in a localized
+   * message, so this method provokes a broken pipe and compares the two messages.
+   */
   private static boolean isBrokenPipe(IOException failure) {
     try {
       Pipe pipe = Pipe.open();

@@ -10,11 +10,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import sun.misc.Signal;
 
 /**
- * Collects reasons to stop: Ctrl-C, SIGTERM, a closed terminal, the end of the supervisor or of all
- * child processes. A second Ctrl-C ends the process immediately with exit code 130.
+ * Collects requests to stop the process: Ctrl-C, SIGTERM, a closed terminal, or the exit of the
+ * supervisor (the parent {@code flotilla up} process) or of all child processes. A second Ctrl-C
+ * halts the process immediately with exit code 130.
  *
- * <p>Signal handlers do this, because within a shutdown hook the JVM neither accepts an exit code
- * nor reports the second Ctrl-C.
+ * <p>The class uses signal handlers, because within a shutdown hook the JVM neither accepts an exit
+ * code nor reports the second Ctrl-C.
  */
 public final class StopSignals {
   private final CompletableFuture<String> reason = new CompletableFuture<>();
@@ -35,7 +36,9 @@ public final class StopSignals {
     return signals;
   }
 
-  /** Sets an action to run before a second Ctrl-C halts the process. It must return soon. */
+  /**
+   * Sets an action to run before a second Ctrl-C halts the process. The action must return quickly.
+   */
   public void beforeHalt(Runnable action) {
     beforeHalt = action;
   }
@@ -53,7 +56,7 @@ public final class StopSignals {
     stop(why);
   }
 
-  /** The exit code of a process that the signal received ends, as shells report it. */
+  /** Returns the conventional exit code for the received signal: 128 plus the signal's number. */
   public int exitCode() {
     return exitCode;
   }
@@ -64,7 +67,7 @@ public final class StopSignals {
   }
 
   /**
-   * Also stops at the end of standard input. The supervisor holds the other end of the pipe, which
+   * Requests a stop when standard input ends. The supervisor holds the other end of the pipe, which
    * the kernel closes even if the supervisor is killed.
    */
   public void watchSupervisor(InputStream in) {
@@ -91,7 +94,7 @@ public final class StopSignals {
     try {
       return reason.get();
     } catch (ExecutionException e) {
-      throw new IllegalStateException(e); // it never fails
+      throw new IllegalStateException(e); // The future never fails.
     }
   }
 

@@ -19,7 +19,8 @@ public final class Table {
   private final List<List<Cell>> rows = new ArrayList<>();
 
   /**
-   * @param headings one per column; {@code >} in front aligns the column to the right
+   * Creates a table with one column per heading. A heading that starts with {@code >} makes its
+   * column right-aligned.
    */
   public Table(String... headings) {
     this.headings = Stream.of(headings).map(text -> text.replaceFirst("^>", "")).toList();
@@ -44,12 +45,12 @@ public final class Table {
     return this;
   }
 
-  /** The lines as one text, without a final line end. */
+  /** Returns the formatted table, without a final line separator. */
   public String text(Terminal terminal) {
     return String.join(System.lineSeparator(), lines(terminal::dim));
   }
 
-  /** The lines, headings first, without trailing blanks. */
+  /** Returns the formatted lines, headings first, without trailing spaces. */
   public List<String> lines(UnaryOperator<String> headingStyle) {
     int[] widths = new int[headings.size()];
     for (int column = 0; column < widths.length; column++) {

@@ -5,11 +5,15 @@ import java.io.PrintStream;
 import java.util.Map;
 
 /**
- * Prints plain text, with colour only on a terminal. The start script detects whether standard
- * output is a terminal, because the JVM can only tell for input and output together.
+ * Prints a command's output, with colour only on a terminal. The start script detects whether
+ * standard output is a terminal, because the JVM can detect that only for input and output
+ * together.
  */
 public final class Terminal {
-  /** Set by the start script to {@code true} when standard output is a terminal. */
+  /**
+   * The system property that the start script sets to {@code true} when standard output is a
+   * terminal.
+   */
   public static final String TTY_PROPERTY = "flotilla.tty";
 
   private final PrintStream out;
@@ -26,7 +30,10 @@ public final class Terminal {
     this.colour = colour;
   }
 
-  /** Uses no colour when NO_COLOR is not empty (see no-color.org) or TERM is dumb. */
+  /**
+   * Returns a terminal for the process's standard streams. Colour is disabled if NO_COLOR is not
+   * empty (see no-color.org) or TERM is dumb.
+   */
   public static Terminal system(Map<String, String> environment) {
     boolean tty = Boolean.getBoolean(TTY_PROPERTY);
     boolean dumb = "dumb".equals(environment.get("TERM"));
@@ -34,7 +41,10 @@ public final class Terminal {
     return new Terminal(System.out, System.err, tty && !dumb, tty && !dumb && !refused);
   }
 
-  /** A terminal that prints only to standard error, for JSON output mode. */
+  /**
+   * Returns a terminal that discards standard output, to suppress human-readable text in JSON
+   * output mode.
+   */
   public Terminal withoutText() {
     return new Terminal(new PrintStream(OutputStream.nullOutputStream()), err, false, false);
   }
@@ -57,7 +67,8 @@ public final class Terminal {
   }
 
   /**
-   * Prints a line that the next one replaces. Does nothing when standard output is not a terminal.
+   * Prints a progress line that the next output overwrites. Does nothing when standard output is
+   * not a terminal.
    */
   public synchronized void progress(String text) {
     if (!interactive) {
@@ -76,9 +87,10 @@ public final class Terminal {
   }
 
   /**
-   * Sets what the user must be told if the command is interrupted from now on.
+   * Sets the notice to print if the command is interrupted after this call.
    *
-   * @param notice what goes on or stays half done, and what to do about it; empty = nothing
+   * @param notice what continues or is left incomplete, and what to do about it; empty for no
+   *     notice
    */
   public void whenInterrupted(String notice) {
     interruptNotice = notice;
@@ -88,7 +100,7 @@ public final class Terminal {
     return interruptNotice;
   }
 
-  /** Whether standard output is a terminal whose lines can be overwritten. */
+  /** Returns whether standard output is a terminal whose lines can be overwritten. */
   public boolean isInteractive() {
     return interactive;
   }

@@ -1,4 +1,7 @@
-/** Output of the commands: colour, tables, progress and JSON. */
+/**
+ * Terminal handling for the command line: coloured output, tables, progress lines, JSON output mode
+ * and stop signals.
+ */
 @NullMarked
 package dev.flotilla.launcher.terminal;
 

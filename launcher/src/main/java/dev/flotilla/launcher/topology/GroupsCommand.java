@@ -20,7 +20,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla groups}. */
+/**
+ * Implements {@code flotilla groups}, which lists, adds, removes and reweights Raft groups, and
+ * follows the resulting slot migrations.
+ */
 @Command(
     name = "groups",
     description = {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla limits}. */
+/** Implements {@code flotilla limits}, which shows and raises the cluster's maximum value size. */
 @Command(
     name = "limits",
     description = "Shows how large a value may be.",

@@ -19,7 +19,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla nodes}. */
+/**
+ * Implements {@code flotilla nodes}, which lists the nodes with their health, and pauses, resumes
+ * or removes a node.
+ */
 @Command(
     name = "nodes",
     description = {
@@ -78,7 +81,9 @@ public final class NodesCommand implements Callable<Integer> {
           node.zone(),
           node.answers() ? node.state() : new Table.Cell(node.state() + ", down", terminal::red),
           health == null ? "" : cell(health),
-          // A score only compares nodes, so it says nothing about a finding.
+          // The state "troubled" means that the status reports a problem with the node. Omit the
+          // score then, because it only compares nodes with each other and does not reflect that
+          // problem.
           health == null || health.state().equals("troubled") ? "" : health.score(),
           node.answers() ? node.leaders() : "",
           node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",
@@ -133,7 +138,10 @@ public final class NodesCommand implements Callable<Integer> {
             overview -> find(overview, name).filter(it -> it.state().equals("paused")).isPresent());
   }
 
-  /** A leadership that has nowhere to go stays; the node hands it on when it stops. */
+  /**
+   * Returns whether leaderships are still being transferred away from the node. Blocked transfers
+   * are ignored; the node transfers those leaderships when it stops.
+   */
   private static boolean isLosingLeaders(PlacementReport placement, String name) {
     return placement.steps().stream()
         .filter(step -> step.rule().equals("evacuate") && name.equals(step.from()))

@@ -18,7 +18,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla placement}. */
+/**
+ * Implements {@code flotilla placement}, which shows and controls the planner: the component that
+ * automatically repairs and rebalances the placement of replicas and leaders, one step at a time.
+ */
 @Command(
     name = "placement",
     description = {
@@ -34,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla placement pin g1                 g1 stays on its nodes"
     })
 public final class PlacementCommand implements Callable<Integer> {
-  /** The rest is in {@code -o json}. */
+  /** The maximum number of steps in text output. Further steps are shown by {@code -o json}. */
   private static final int MAX_STEPS = 30;
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -104,7 +107,10 @@ public final class PlacementCommand implements Callable<Integer> {
     return show(options, new TopologyApi(options.client()).pinGroup(group, false, isDry(own)));
   }
 
-  /** The flag counts before the subcommand's name too. */
+  /**
+   * Returns whether {@code --dry-run} was given, either after the subcommand's name ({@code own})
+   * or before it.
+   */
   private boolean isDry(DryRun own) {
     return own.dryRun || flags.dryRun;
   }

@@ -27,7 +27,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code flotilla quota}. */
+/**
+ * Implements {@code flotilla quota}, which lists, sets and removes quotas (storage limits on key
+ * prefixes).
+ */
 @Command(
     name = "quota",
     description = {
@@ -120,7 +123,10 @@ public final class QuotasCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** A quota that exists has counted its keys already. */
+  /**
+   * Returns the bytes stored under the prefix. Uses an existing quota's count if the count is
+   * complete and no group is unresponsive, and scans the keys otherwise.
+   */
   private long usedBytes(HttpApi http, QuotaReport planned, String prefix) {
     for (QuotaStatus quota : planned.quotas()) {
       if (quota.prefix().equals(prefix) && !quota.counting() && quota.silentGroups().isEmpty()) {

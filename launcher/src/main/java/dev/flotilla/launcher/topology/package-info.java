@@ -1,6 +1,7 @@
 /**
- * The commands that grow and shrink a cluster. They call the API of a balancer, which checks rights
- * and audits.
+ * Cluster topology commands, which scale a cluster out and in, and manage replica placement, quotas
+ * and limits. The commands call a balancer's API, which checks permissions and writes the audit
+ * log.
  */
 @NullMarked
 package dev.flotilla.launcher.topology;
