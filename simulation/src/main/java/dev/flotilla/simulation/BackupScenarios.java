@@ -13,11 +13,14 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Generates scenarios of clusters that are backed up while their slots move. */
+/** Generates simulation scenarios in which a cluster is backed up while its slots migrate. */
 public final class BackupScenarios {
   private static final int REPLICAS = 3;
 
-  /** The chain of writes does most of the work. */
+  /**
+   * A light workload, because backups are mainly tested by the sequential writes of a separate
+   * client ({@code WriteChain}).
+   */
   private static final WorkloadPlan WORKLOAD =
       new WorkloadPlan(2, 400, 16, 150, 20, 20, 30, 0, 20, 8);
 
@@ -50,7 +53,10 @@ public final class BackupScenarios {
     return random.nextBoolean() ? calm : calm.withLinks(Scenarios.links(random.split(), profile));
   }
 
-  /** On a good network. The cluster must have {@link Topology#KEYSPACE}. */
+  /**
+   * Returns a backup scenario with the given faults on a reliable network. The topology must
+   * include the etcd-compatible group {@link Topology#KEYSPACE}.
+   */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     return new Scenario(
         seed,

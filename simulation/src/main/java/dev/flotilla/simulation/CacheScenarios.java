@@ -7,7 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Adds two balancers with caches to the scenarios of other profiles. */
+/**
+ * Generates simulation scenarios that test the balancers' read caches, by adding two caching
+ * balancers to the scenarios of other profiles.
+ */
 final class CacheScenarios {
   private static final List<Profile> BASES =
       List.of(Profile.SWARM, Profile.SWARM, Profile.ELASTIC, Profile.TRANSACTIONS, Profile.REDIS);
@@ -21,7 +24,10 @@ final class CacheScenarios {
     return cached(Scenarios.draw(seed, BASES.get(Math.floorMod(seed, BASES.size()))));
   }
 
-  /** The same run with caches, whose balancers are suspended now and then. */
+  /**
+   * Returns the scenario with read caches enabled, and with faults that occasionally suspend a
+   * balancer.
+   */
   static Scenario cached(Scenario base) {
     SplittableRandom random = new SplittableRandom(base.seed() * 37 + 11);
     List<Fault> faults = new ArrayList<>(base.faults());

@@ -13,9 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that the cluster has converged after all faults ended. */
+/** Checks that a simulated cluster has converged after all faults have ended. */
 record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedControlPlane control) {
-  /** What keeps the cluster from having converged; empty once it has. */
+  /**
+   * Describes the conditions for convergence that do not hold yet. The list is empty once the
+   * cluster has converged.
+   */
   List<String> missing() {
     List<String> missing = new ArrayList<>();
     if (!workload.isIdle()) {
@@ -61,7 +64,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
     }
   }
 
-  /** The voters that the group's leader knows; empty without a leader. */
+  /** Returns the voters according to the group's leader, or an empty list if there is no leader. */
   private List<Integer> voters(int group) {
     CoreStatus leader = world.leaderStatus(group);
     return leader == null ? List.of() : List.copyOf(leader.membership().voters());
@@ -71,7 +74,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
     return world.groups().stream().allMatch(group -> world.leader(group) != null);
   }
 
-  /** The sum of all groups' newest terms. It is constant in a stable cluster. */
+  /** Returns the sum of all groups' highest terms, which is constant in a stable cluster. */
   long terms() {
     long sum = 0;
     for (int group : world.groups()) {
@@ -85,7 +88,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
     return sum;
   }
 
-  /** Whether all voters of each group have applied the same position. */
+  /** Returns whether all voters of each group have applied the log up to the same position. */
   boolean hasEqualPositions() {
     return world.groups().stream()
         .allMatch(group ->

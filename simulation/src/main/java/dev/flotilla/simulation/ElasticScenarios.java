@@ -17,8 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Generates scenarios of clusters with a control plane. Their limits are larger than those of
- * {@link Scenarios}, because the table of slots is one entry of 16 KiB.
+ * Generates simulation scenarios for clusters with a control plane, in which groups are added and
+ * removed and slots migrate. The size limits are larger than those of {@link Scenarios}, because
+ * the slot table is a single log entry of 16 KiB.
  */
 final class ElasticScenarios {
   private static final int REPLICAS = 3;
@@ -85,7 +86,7 @@ final class ElasticScenarios {
         random.nextInt(3) * (8L << 10));
   }
 
-  /** Many keys, so that most moves have some. */
+  /** Generates a workload with enough keys that most slot migrations transfer some. */
   private static WorkloadPlan workload(SplittableRandom random) {
     return new WorkloadPlan(
         2 + random.nextInt(4),

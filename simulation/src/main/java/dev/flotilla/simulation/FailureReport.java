@@ -6,7 +6,10 @@ import java.io.PrintWriter;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Prints a failed run for the developer who investigates it. */
+/**
+ * Prints a failed simulation run: the violation, the scenario, the last events and the command that
+ * replays the run.
+ */
 record FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> without) {
   private static final int LAST_ROWS = 200;
 

@@ -14,11 +14,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** Generates scenarios of clusters that look after themselves. */
+/**
+ * Generates simulation scenarios that test failure detection and the planner, which automatically
+ * repairs and balances the placement of replicas and leaders.
+ */
 public final class PlacementScenarios {
   private static final int REPLICAS = 3;
 
-  /** Enough writes for every disk to show its speed. The steps are what these runs are for. */
+  /**
+   * A light workload with just enough writes to measure every disk's latency, because these runs
+   * test the planner's decisions.
+   */
   private static final WorkloadPlan WORKLOAD =
       new WorkloadPlan(3, 400, 24, 120, 20, 20, 30, 0, 0, 8);
 
@@ -34,7 +40,10 @@ public final class PlacementScenarios {
     return of(seed, topology, faults, chaosMillis);
   }
 
-  /** The links are good until a fault says otherwise, so that each sickness has a known cause. */
+  /**
+   * Returns a placement scenario with the given faults. The network is otherwise reliable, so that
+   * every unhealthy node has a known cause.
+   */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     SplittableRandom random = new SplittableRandom(~seed);
     LinkConditions links =
@@ -51,7 +60,10 @@ public final class PlacementScenarios {
         EnumSet.of(Scenario.Service.PLANNER));
   }
 
-  /** In every other cluster, the first voters are placed without regard to zones. */
+  /**
+   * Generates a topology. In about half of the clusters, the initial voters are placed without
+   * regard to zones.
+   */
   private static Topology topology(SplittableRandom random) {
     int firstNodes = 4 + random.nextInt(3);
     int zones = random.nextInt(4) == 0 ? 2 * random.nextInt(2) : REPLICAS;

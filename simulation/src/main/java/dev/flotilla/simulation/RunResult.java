@@ -7,14 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a run.
+ * The result of a simulation run.
  *
- * @param violation null when all checks passed
- * @param traceHash equal for equal runs
- * @param virtualNanos duration in virtual time
- * @param operations number of operations in the checked history
- * @param faults number of injected faults
- * @param lastEvents the last events of each endpoint, oldest first
+ * @param violation the first violated invariant, or null if all checks passed
+ * @param traceHash a hash of all events, which is the same for identical runs
+ * @param virtualNanos the duration in virtual time
+ * @param operations the number of operations in the checked history
+ * @param faults the number of injected faults
+ * @param marks the counts of the noteworthy situations that the run reached
+ * @param lastEvents the last events of each node and balancer, oldest first
  */
 public record RunResult(
     Scenario scenario,

@@ -9,13 +9,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Everything that is decided before a run begins. Equal scenarios give equal runs. A scenario with
- * fewer faults or clients is valid too, which allows shrinking.
+ * All parameters of a simulation run, fixed before the run begins. Equal scenarios give identical
+ * runs. Removing faults or clients leaves a valid scenario, which allows a failing one to be
+ * shrunk.
  *
  * @param seed the source of all randomness in the run
  * @param store the state machine type of the groups
- * @param chaosMillis when all faults end; injection starts at one second
- * @param services what a cluster with a control plane runs besides an operator's orders
+ * @param chaosMillis the time at which all faults end; fault injection starts at one second
+ * @param services the optional features and clients that are enabled
  */
 public record Scenario(
     long seed,
@@ -27,45 +28,62 @@ public record Scenario(
     int chaosMillis,
     Set<Service> services) {
 
-  /** The state machines that a group may have. */
+  /**
+   * The state machine types: the sharded key-value store, the etcd-compatible MVCC store, or both.
+   */
   public enum Store {
     KV,
     MVCC,
-    /** Groups of both kinds, with {@code meta} and the control plane. */
+    /** Groups of both types, plus the metadata group and the control plane. */
     BOTH
   }
 
-  /** The parts of the product that a run may switch on. */
+  /** The optional features and clients that a run can enable. */
   public enum Service {
-    /** Health and the planner. */
+    /** Health monitoring and the planner, which places replicas and leaders, are running. */
     PLANNER,
-    /** The service of {@code backup run}, and a chain of writes. */
+    /**
+     * The continuous backup service ({@code backup run}) is running, and a client makes sequential
+     * writes by which restores are checked.
+     */
     BACKUPS,
     /** Clients send their writes in batches. */
     BATCHES,
-    /** More clients send transactions. */
+    /** Additional clients send transactions. */
     TRANSACTIONS,
-    /** More clients send Redis commands. */
+    /** Additional clients send Redis commands. */
     REDIS,
-    /** An operator sets quotas, and more clients fill them. */
+    /** An operator sets storage quotas, and additional clients exhaust them. */
     QUOTAS,
-    /** The balancers read through caches, and more clients check those. */
+    /** The balancers cache records, and additional clients check the cached reads. */
     CACHES,
-    /** Redis's reads find no cache, which would leave few of them to the ordinary path. */
+    /**
+     * Redis reads bypass the cache, which would otherwise leave few reads for the leaders to serve.
+     */
     ORDINARY_READS,
-    /** More of Redis's clients subscribe to channels, and track keys. */
+    /** Additional Redis clients subscribe to channels and use CLIENT TRACKING. */
     LISTENERS,
-    /** One more Redis client counts and flushes keys, and replicas restart without counters. */
+    /**
+     * An additional Redis client sends DBSIZE and FLUSHDB, and replicas sometimes restart without
+     * their stored key counters.
+     */
     KEY_COUNTS,
     /**
-     * Redis commands of a few records run as large transactions, and more clients observe those.
+     * Redis commands on just a few records use the two-phase locking protocol for large
+     * transactions, and additional clients check their atomicity.
      */
     LARGE_JOBS,
-    /** Redis's clients only check that large jobs make progress. The run must have no faults. */
+    /**
+     * Redis clients only check that large transactions make progress on contended keys. The run
+     * must have no faults.
+     */
     HOT_KEYS,
-    /** More of Redis's clients use hash fields that expire, and the balancers remove those. */
+    /**
+     * Additional Redis clients use hash fields with a TTL, and the balancers delete the expired
+     * fields.
+     */
     FIELD_EXPIRY,
-    /** Redis's clients only write to keys of their own, many at the same instant. */
+    /** Redis clients only write to disjoint keys, many at the same instant. */
     REDIS_BURSTS
   }
 
@@ -84,7 +102,7 @@ public record Scenario(
     this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Service.class));
   }
 
-  /** The same run, with one more part of the product. */
+  /** Returns a copy of this scenario with one more feature enabled. */
   public Scenario with(Service service) {
     Set<Service> more = EnumSet.of(service);
     more.addAll(services);

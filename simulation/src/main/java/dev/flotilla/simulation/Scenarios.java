@@ -23,8 +23,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Generates random scenarios. Limits are tiny, so that rare production events (a full segment, a
- * snapshot, a full session window) are common.
+ * Generates a random simulation scenario from a seed and a profile. Size limits are tiny, so that
+ * events that are rare in production (a full WAL segment, a snapshot, a full deduplication window)
+ * become common.
  */
 public final class Scenarios {
   private static final long MILLIS = 1_000_000L;
@@ -58,7 +59,8 @@ public final class Scenarios {
     if (profile == Profile.REDIS) {
       Scenario drawn =
           TxnScenarios.draw(seed, Scenario.Service.REDIS).with(Scenario.Service.KEY_COUNTS);
-      // Notifications change how all commands are written, so half of the runs have none.
+      // Keyspace notifications change the write path of all commands, so only half of the runs
+      // enable them.
       return new SplittableRandom(~seed).nextBoolean()
           ? drawn.with(Scenario.Service.LISTENERS)
           : drawn;
@@ -127,7 +129,10 @@ public final class Scenarios {
     return new Topology(nodes, hosted, 1 + random.nextInt(2));
   }
 
-  /** So many that a pass of a node's loop visits only the replicas with work. */
+  /**
+   * Returns a topology with enough groups to trigger the optimization in which a node's event loop
+   * visits only the replicas that have work.
+   */
   private static Topology manyGroups() {
     TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
     for (int group = 1; group <= ActiveReplicas.MIN_REPLICAS; group++) {
@@ -183,7 +188,7 @@ public final class Scenarios {
         random.nextBoolean());
   }
 
-  /** A rate per million: 0, or from 10 to 50,000. */
+  /** Returns a random rate per million messages: either 0, or from 10 to 50,000. */
   private static int rate(SplittableRandom random) {
     return random.nextBoolean() ? 0 : (int) Math.pow(10, 1 + 3.7 * random.nextDouble());
   }
@@ -202,48 +207,64 @@ public final class Scenarios {
         1 << random.nextInt(4));
   }
 
-  /** Selects the state machine type and the allowed faults. */
+  /** A family of scenarios, which selects the state machine type and the allowed faults. */
   public enum Profile {
+    /** Swarm testing of the sharded store: each run enables a random subset of the fault kinds. */
     SWARM(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
+    /** The sharded store without faults, on a reliable network. */
     CALM(Store.KV, EnumSet.noneOf(Fault.Kind.class), false),
     MVCC(Store.MVCC, EnumSet.allOf(Fault.Kind.class), true),
 
     /**
-     * Members change by draining a node, and clocks by a skew that ends: groups whose times are far
-     * apart never move slots.
+     * Groups are added and removed, so slots migrate. Membership changes only by draining a node.
+     * Clock skew is always temporary, because slots never migrate between groups whose clocks are
+     * far apart.
      */
     ELASTIC(
         Store.BOTH,
         kinds(Fault.Kind.KILL, Fault.Kind.SATURATED_SLOT, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP),
         true),
     /**
-     * Health and the planner. Wall clocks agree, because the checks date a step by its driver's
-     * clock. Slots move only to even out bytes.
+     * Health monitoring and automatic placement of replicas and leaders. Wall clocks agree, because
+     * the checks rely on the timestamps that the control plane gives its decisions. Slots migrate
+     * only to balance data sizes.
      */
     PLACEMENT(Store.BOTH, placementFaults(), true),
-    /** Backups while slots move. Replicas stay, because each carries its group's time. */
+    /**
+     * Backups during slot migrations. Replicas are not relocated, because each carries its group's
+     * clock, which faults set ahead.
+     */
     BACKUP(Store.BOTH, backupFaults(), true),
-    /** As {@link #ELASTIC}, with writes in batches. */
+    /** Like {@link #ELASTIC}, with batched writes. */
     BATCHES(Store.BOTH, ELASTIC.faults, true),
-    /** As {@link #ELASTIC}, {@link #BATCHES} or {@link #BACKUP}, with transactions. */
+    /** Like {@link #ELASTIC}, {@link #BATCHES} or {@link #BACKUP}, with transactions. */
     TRANSACTIONS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
-    /** As {@link #TRANSACTIONS}, but the transactions are those of Redis commands. */
+    /** Like {@link #TRANSACTIONS}, but the transactions come from Redis commands. */
     REDIS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
-    /** As {@link #REDIS}, but many commands run as large transactions. */
+    /**
+     * Like {@link #REDIS}, but many commands use the two-phase locking protocol for large
+     * transactions.
+     */
     LARGE(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
-    /** As {@link #REDIS} or {@link #TRANSACTIONS}, with quotas that count, refuse and evict. */
+    /**
+     * Like {@link #REDIS} or {@link #TRANSACTIONS}, with storage quotas that track usage, reject
+     * writes and evict keys.
+     */
     QUOTAS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
-    /** As SWARM, ELASTIC, TRANSACTIONS or REDIS, with two balancers that read through caches. */
+    /**
+     * Like {@link #SWARM}, {@link #ELASTIC}, {@link #TRANSACTIONS} or {@link #REDIS}, with two
+     * balancers that cache reads.
+     */
     CACHES(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
     /**
-     * As SWARM, with groups applied in parallel. Of eight seeds, one is of ELASTIC, and one has
-     * many groups.
+     * Like {@link #SWARM}, but a node applies the entries of different groups in parallel. One seed
+     * in eight is based on {@link #ELASTIC} instead, and one in eight has many groups.
      */
     PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
 
     /**
-     * Sites that are far apart, and are cut off, slowed and destroyed during transactions and
-     * moves.
+     * Distant sites (data centers) that are partitioned, slowed and destroyed during transactions
+     * and slot migrations.
      */
     SITES(Store.BOTH, siteFaults(), false);
 
@@ -257,7 +278,7 @@ public final class Scenarios {
       this.badLinks = badLinks;
     }
 
-    /** A range of kinds, with some left out. */
+    /** Returns the fault kinds from {@code first} to {@code last}, except for the given ones. */
     private static Set<Fault.Kind> kinds(Fault.Kind first, Fault.Kind last, Fault.Kind... without) {
       Set<Fault.Kind> kinds = EnumSet.range(first, last);
       Stream.of(without).forEach(kinds::remove);
@@ -278,7 +299,10 @@ public final class Scenarios {
       return kinds;
     }
 
-    /** No disk is lost alone and no member is changed by hand, because both may break the rule. */
+    /**
+     * Returns the fault kinds of multi-site runs. Losses of single disks and manual membership
+     * changes are excluded, because both can give one site a majority of a group's voters.
+     */
     private static Set<Fault.Kind> siteFaults() {
       Set<Fault.Kind> kinds = kinds(Fault.Kind.LONG_COOLDOWN, Fault.Kind.SITE_SLOW);
       kinds.addAll(

@@ -9,9 +9,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Reduces a failing scenario as long as it fails with the same violation (delta debugging, Zeller
- * and Hildebrandt 2002). Random numbers depend on their purpose and not on the order of draws, so
- * the remaining faults have the same effect as before.
+ * Minimizes a failing simulation scenario by removing faults and operations as long as the same
+ * invariant is violated (delta debugging, Zeller and Hildebrandt 2002). The simulator derives each
+ * random number from what it is used for, not from the order of generation, so the remaining faults
+ * keep their effect.
  */
 final class Shrinker {
   private static final int MAX_RUNS = 400;
@@ -21,9 +22,7 @@ final class Shrinker {
   private RunResult smallest;
   private int runs;
 
-  /**
-   * @param failed a run with a violation
-   */
+  /** Creates a shrinker for a run that has a violation. */
   Shrinker(RunResult failed, Consumer<String> progress) {
     this.smallest = failed;
     this.rule = Objects.requireNonNull(failed.violation()).rule();

@@ -20,7 +20,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code simulate}: executes many runs on all processors and prints progress. */
+/**
+ * The {@code simulate} command, which executes many deterministic simulation runs on all CPUs and
+ * prints the progress.
+ */
 @Command(
     name = "simulate",
     header = "Tests whole clusters on simulated time, disks and network.",
@@ -36,7 +39,7 @@ public final class SimulateCommand implements Callable<Integer> {
   private static final double NANOS_PER_HOUR = 3.6e12;
   private static final long PROGRESS_NANOS = 5_000_000_000L;
 
-  /** Seeds per processor between two checks of the time. */
+  /** The number of seeds that each CPU runs between two checks of the elapsed time. */
   private static final int BATCH = 8;
 
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -21,14 +21,20 @@ import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.SlotRange;
 import java.util.concurrent.Executor;
 
-/** Opens the real state machines on an in-memory storage engine. */
+/** Opens the production state machines of a simulation run on an in-memory storage engine. */
 final class SimulatedStateMachines implements World.MachineFactory {
   private static final long HOUR_MILLIS = 3_600_000L;
 
-  /** Small, so that records are often evicted and read from the engine again. */
+  /**
+   * The smallest write-back cache size, at which records are often evicted and read from the engine
+   * again.
+   */
   private static final int MIN_CACHE_BYTES = 8 << 10;
 
-  /** Keeps few revisions, so that followers of the layout often have to read it anew. */
+  /**
+   * The settings of the metadata group. Few revisions are retained, so that processes that watch
+   * the cluster metadata often have to reload it.
+   */
   private static final MvccSettings META_SETTINGS =
       new MvccSettings(
           HostReplicas.MAX_META_COMMAND_BYTES,
@@ -66,7 +72,10 @@ final class SimulatedStateMachines implements World.MachineFactory {
     return new KvStateMachine(engine, kvOptions(group), Integer.MAX_VALUE, journalChanges());
   }
 
-  /** Simulates an upgrade: writes the header as release 0.5 does, without the key counters. */
+  /**
+   * Simulates an upgrade by rewriting the state's header in the format of release 0.5, which has no
+   * per-database key counters.
+   */
   private static void dropCounters(KvEngine engine) {
     ReplicatedState earlier =
         new ReplicatedState(engine) {
@@ -81,7 +90,10 @@ final class SimulatedStateMachines implements World.MachineFactory {
     }
   }
 
-  /** Few, so that a balancer that pauses may lose its cursor. */
+  /**
+   * Returns how many changed keys a replica remembers for cache invalidation. Runs with caches use
+   * a small number, so that a paused balancer can fall behind the start of the log.
+   */
   private int journalChanges() {
     if (!scenario.services().contains(Scenario.Service.CACHES)) {
       return 1 << 16;
@@ -97,7 +109,10 @@ final class SimulatedStateMachines implements World.MachineFactory {
         scannedPrefix);
   }
 
-  /** Uses a small cleanup step, so that most cleanups need several steps. */
+  /**
+   * Returns MVCC settings with a small cleanup batch size, so that most cleanups need several
+   * batches.
+   */
   private static MvccSettings mvccSettings(WorkloadPlan plan) {
     return new MvccSettings(
         4 << 10,
@@ -112,21 +127,27 @@ final class SimulatedStateMachines implements World.MachineFactory {
         10L * plan.keys());
   }
 
-  /** Small, so that the state machine also has to flush while the disk is full. */
+  /**
+   * Returns a small memtable size, so that the state machine also has to flush while the disk is
+   * full.
+   */
   private long memtableBytes() {
-    // Each flush writes the whole store, and large jobs write many pages.
+    // Each flush writes the whole store, and large Redis commands write many B+tree pages.
     long least = scenario.services().contains(Scenario.Service.LARGE_JOBS) ? 8 << 10 : 256;
     return least << DeterministicRandom.below(random.roll(78, 0), 6);
   }
 
-  /** A random write-back cache size, from smaller than a typical batch to rarely full. */
+  /**
+   * Returns a random write-back cache size, ranging from less than a typical batch to a size that
+   * is rarely filled.
+   */
   private int cacheBytes() {
     return MIN_CACHE_BYTES << DeterministicRandom.below(random.roll(80, 0), 5);
   }
 
   /**
-   * Runs background flushes immediately, or not at all, so that the state machine flushes only when
-   * it must.
+   * Returns an executor that, depending on the seed, runs background flushes immediately or never.
+   * In the latter case the state machine flushes only when it must.
    */
   private Executor flushExecutor() {
     return DeterministicRandom.below(random.roll(79, 0), 2) == 0 ? Runnable::run : later -> {};
@@ -142,7 +163,10 @@ final class SimulatedStateMachines implements World.MachineFactory {
         this::level);
   }
 
-  /** Half of the seeds run at the newest level, where groups enable background expiry. */
+  /**
+   * Returns the feature level, the cluster-wide version that enables new formats. Half of the seeds
+   * use the newest level, at which groups enable background expiry.
+   */
   private int level() {
     return DeterministicRandom.below(random.roll(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;
   }

@@ -24,37 +24,47 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run. Faults are injected until a given time. After that the cluster must converge within a
- * time limit: one leader for each group, every operation answered, followers caught up with equal
- * states, terms constant, and the cluster as its operator wants it. At the end the history is
- * checked.
+ * Executes one deterministic simulation run. Faults are injected until a given time, after which
+ * the cluster must converge within a time limit: each group has one leader, every operation has
+ * completed, followers have caught up with equal states, terms are stable, and all requested
+ * topology changes are done. Finally, the clients' history is checked.
  */
 public final class Simulation {
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final long CLIENTS_START_NANOS = 500 * NANOS_PER_MILLI;
 
-  /** Clients continue for this long after all faults ended. */
+  /** How long clients keep sending requests after all faults have ended. */
   private static final long LOAD_AFTER_FAULTS_NANOS = 1_000 * NANOS_PER_MILLI;
 
-  /** Time limit for convergence after all faults ended. */
+  /** The time limit for convergence after all faults have ended. */
   private static final long RECOVERY_NANOS = 30_000 * NANOS_PER_MILLI;
 
-  /** The same for a cluster with a control plane, which may still have all slots to move. */
+  /**
+   * The time limit for convergence of a cluster with a control plane, which may still have to
+   * migrate all slots.
+   */
   private static final long RESHARDING_NANOS = 90_000 * NANOS_PER_MILLI;
 
-  /** Several election timeouts, in which no term may grow. */
+  /**
+   * The period of several election timeouts during which no term may increase after convergence.
+   */
   private static final long STABLE_TERMS_NANOS = 4_000 * NANOS_PER_MILLI;
 
-  /** The final read takes one key after another, which needs this much longer between sites. */
+  /**
+   * The extra time for the final read of all keys in a multi-site cluster, because the keys are
+   * read sequentially.
+   */
   private static final long DISTANT_READS_NANOS = 8_000 * NANOS_PER_MILLI;
 
-  /** Time limit for replicas to reach the same index, while expiring keys still add entries. */
+  /**
+   * The time limit for replicas to reach the same log index, while expiring keys still add entries.
+   */
   private static final long LAST_ENTRIES_NANOS = 5_000 * NANOS_PER_MILLI;
 
   private static final long POLL_NANOS = 50 * NANOS_PER_MILLI;
   private static final long LEADERLESS_NANOS = 3_000 * NANOS_PER_MILLI;
 
-  /** A run with more events would probably never end. */
+  /** The number of events after which a run is assumed not to terminate. */
   private static final long MAX_EVENTS = 4_000_000;
 
   private final Scenario scenario;

@@ -18,9 +18,15 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Generates scenarios of clusters in several sites, with Raft's default timings. */
+/**
+ * Generates simulation scenarios for clusters that span several sites (data centers), with Raft's
+ * default timeouts.
+ */
 public final class SiteScenarios {
-  /** By then the cluster is founded, and has its setting {@code sites}. */
+  /**
+   * The earliest time of a fault, by which the cluster has bootstrapped and stored its {@code
+   * sites} setting.
+   */
   private static final int FIRST_FAULT_MILLIS = 8_000;
 
   private static final int MIN_ROUND_TRIP_MILLIS = 60;
@@ -28,13 +34,18 @@ public final class SiteScenarios {
   private static final int MIN_KILOBITS_PER_SECOND = 10_000;
   private static final int BALANCERS = 3;
 
-  /** Runs are long, and a transaction takes half a second, so clients pause much. */
+  /**
+   * A workload with long think times, because runs are long and a transaction takes half a second.
+   */
   private static final WorkloadPlan WORKLOAD =
       new WorkloadPlan(1, 400, 16, 300, 30, 20, 30, 20, 10, 8);
 
   private SiteScenarios() {}
 
-  /** Of four seeds, one has no fault. Redis's commands and caches come in turns of their own. */
+  /**
+   * Generates a scenario. Every fourth seed has no faults other than adding or removing a group.
+   * Independently, every third seed uses Redis commands, and every fifth enables read caches.
+   */
   static Scenario draw(long seed, Scenarios.Profile profile) {
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topology(random.split());
@@ -54,10 +65,14 @@ public final class SiteScenarios {
     return Math.floorMod(seed, 5) == 0 ? scenario.with(Scenario.Service.CACHES) : scenario;
   }
 
-  /** With the planner and plain clients. */
+  /**
+   * Returns a multi-site scenario with automatic replica placement and only the basic key-value
+   * clients.
+   */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     ClusterPlan drawn = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
-    // Other profiles give up a silent transfer after what are two round trips here.
+    // The other profiles' timeout for a stalled snapshot transfer would be only two round trips
+    // between sites.
     SnapshotExchange.Options snapshots =
         new SnapshotExchange.Options(
             drawn.snapshots().chunkBytes(),
@@ -85,7 +100,10 @@ public final class SiteScenarios {
         EnumSet.of(Scenario.Service.PLANNER));
   }
 
-  /** Whether the run has sites, and nothing happens in it but moves of slots. */
+  /**
+   * Returns whether the scenario has sites and no faults other than adding or removing groups,
+   * which migrates slots.
+   */
   static boolean hasOnlyDistance(Scenario scenario) {
     return scenario.cluster().topology().hasSites()
         && scenario.faults().stream().allMatch(SiteScenarios::isOrder);
@@ -95,7 +113,10 @@ public final class SiteScenarios {
     return fault.kind() == Fault.Kind.ADD_GROUP || fault.kind() == Fault.Kind.REMOVE_GROUP;
   }
 
-  /** Most clusters have three sites. In a third of them, the first voters ignore the sites. */
+  /**
+   * Generates a topology, usually with three sites. In a third of the clusters, the initial voters
+   * are placed without regard to sites.
+   */
   private static Topology topology(SplittableRandom random) {
     int sites = new int[] {2, 3, 3, 3, 3, 4}[random.nextInt(6)];
     int size = sites == 2 ? 4 : random.nextInt(4) == 0 ? 5 : 3;
@@ -118,9 +139,9 @@ public final class SiteScenarios {
   }
 
   /**
-   * Each site has a spare machine for every one that it starts with.
+   * Returns a multi-site topology in which each site has one spare machine per initial node.
    *
-   * @param farthest whether every link has the longest round trip
+   * @param farthest whether every link has the maximum round-trip time
    */
   public static Topology inSites(
       int sites,

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A table of a run's last events. Time runs downwards, each endpoint has a column, and events of
- * the environment are on the left.
+ * Prints the last events of a simulation run as a table. Time runs downwards, each endpoint (node
+ * or balancer) has a column, and global events such as faults are on the left.
  */
 final class SpaceTimeDiagram {
   private static final int WIDTH = 22;

@@ -13,13 +13,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Adds transactions and their faults to the scenarios of other profiles. */
+/**
+ * Generates simulation scenarios that test transactions, by adding transactional clients and
+ * coordinator faults to the scenarios of other profiles.
+ */
 public final class TxnScenarios {
   private static final int BALANCERS = 2;
 
   private TxnScenarios() {}
 
-  /** Of four seeds, one has backups, and one has batches. */
+  /**
+   * Generates a scenario. One seed in four also has backups, and one in four has batched writes.
+   */
   static Scenario draw(long seed, Scenario.Service clients) {
     Scenario base =
         Scenarios.draw(
@@ -54,7 +59,10 @@ public final class TxnScenarios {
     return with(clients, base.withFaults(faults).withWorkload(workload), random.nextBoolean());
   }
 
-  /** The same run with large jobs, whose coordinators die and stall. Some have caches or quotas. */
+  /**
+   * Returns the scenario with large jobs (Redis commands that run as multi-step transactions with
+   * two-phase locking), whose coordinators die and stall. Some seeds also enable caches or quotas.
+   */
   static Scenario withLargeJobs(Scenario base) {
     SplittableRandom random = new SplittableRandom(base.seed() * 41 + 13);
     List<Fault> faults = new ArrayList<>(base.faults());
@@ -78,10 +86,11 @@ public final class TxnScenarios {
   }
 
   /**
-   * The same run with transactions, and with two balancers for them.
+   * Returns the scenario with additional clients and two balancers.
    *
-   * @param clients those that send the transactions
-   * @param largeReserve whether a disk that is in its reserve stays far from its last bytes
+   * @param clients the kind of clients to add
+   * @param largeReserve whether the nodes reserve so much disk space that a disk never fills up
+   *     completely after its free space drops below the reserve
    */
   public static Scenario with(Scenario.Service clients, Scenario base, boolean largeReserve) {
     ClusterPlan plan = base.cluster();

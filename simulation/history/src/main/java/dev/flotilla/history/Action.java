@@ -1,9 +1,9 @@
 package dev.flotilla.history;
 
 /**
- * The operation that a client requested. All actions on one key belong to one kind of object: a
- * register ({@link Put}, {@link Delete}, {@link Get}, {@link Increment}) or a list ({@link Append},
- * {@link Elements}).
+ * An operation that a client requested, in a history that is checked for linearizability. All
+ * actions on one key belong to one kind of object: a register ({@link Put}, {@link Delete}, {@link
+ * Get}, {@link Increment}) or a list ({@link Append}, {@link Elements}).
  */
 public sealed interface Action {
   /** Writes a value that no other operation on the key writes. */
@@ -16,17 +16,21 @@ public sealed interface Action {
 
   record Get() implements Action {}
 
-  /** Appends an element to a list. No other operation appends the same one. */
+  /** Appends an element that no other operation appends to the list. */
   record Append(String element) implements Action {}
 
+  /** Reads the whole list. */
   record Elements() implements Action {}
 
-  /** Whether the action changes nothing. Without an answer, such an action constrains nothing. */
+  /**
+   * Returns whether the action is read-only. A read that got no response places no constraint on
+   * the history.
+   */
   default boolean isRead() {
     return this instanceof Get || this instanceof Elements;
   }
 
-  /** The action in words, for reports. */
+  /** Returns a description for reports. */
   default String describe() {
     return switch (this) {
       case Put(String value, Condition condition) -> "put " + value + condition.describe();

@@ -4,28 +4,28 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Something in a history of transactions that no serial order explains.
+ * A violation of strict serializability in a history of list-append transactions.
  *
- * @param transactions those that show it; of a cycle, in its order
+ * @param transactions the transactions that exhibit the anomaly; for a cycle, in cycle order
  */
 public record Anomaly(Kind kind, String text, List<RecordedTransaction> transactions) {
 
   public enum Kind {
-    /** A list has an element twice. */
+    /** A list contains an element twice. */
     DOUBLED,
-    /** An append was acknowledged, and neither a later read nor any other has it. */
+    /** An acknowledged append is missing from a later read, and appears in no other read either. */
     LOST,
-    /** A list has an element of a refused transaction. */
+    /** A list contains an element of a rejected transaction (an aborted read). */
     FROM_REFUSED,
-    /** A list has an element that nobody appended to it. */
+    /** A list contains an element that no transaction appended to it. */
     NEVER_APPENDED,
-    /** Of two reads of a key, neither is the beginning of the other. */
+    /** Two reads of a key have diverged: neither list is a prefix of the other. */
     FORKED,
-    /** A list does not have the appends of one transaction together and in their order. */
+    /** One transaction's appends to a list are not contiguous and in order. */
     TORN,
-    /** A read does not end with its transaction's earlier appends, or has a later one. */
+    /** A read does not end with its own transaction's earlier appends, or contains a later one. */
     OWN_WRITES,
-    /** Each of some transactions must come before the next, and the last before the first. */
+    /** The dependencies between transactions form a cycle. */
     CYCLE
   }
 

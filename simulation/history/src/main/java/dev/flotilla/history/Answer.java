@@ -2,36 +2,40 @@ package dev.flotilla.history;
 
 import java.util.List;
 
-/** The answer that a client received. */
+/**
+ * The response that a client received for an {@link Action}, in a history that is checked for
+ * linearizability.
+ */
 public sealed interface Answer {
 
   /**
-   * A put or delete took effect.
+   * The result of a successful put or delete.
    *
-   * @param revision of the key after this write; 0 for the delete of an absent key, which changes
-   *     nothing
+   * @param revision the key's revision after the write, or 0 for the delete of an absent key, which
+   *     changes nothing
    * @param existed whether the key was present before
    */
   record Written(long revision, boolean existed) implements Answer {}
 
   /**
-   * An increment took effect.
+   * The result of a successful increment.
    *
    * @param existed whether the key was present before
    */
   record Counted(long revision, boolean existed, long sum) implements Answer {}
 
   /**
-   * An increment was refused, because the sum would be below the minimum. Nothing changed.
+   * The result of an increment that had no effect, because the sum would have been below the
+   * minimum.
    *
-   * @param revision of the key; 0 when absent
+   * @param revision the key's revision, or 0 if the key is absent
    */
   record TooLow(long revision, long value) implements Answer {}
 
   /**
-   * The condition did not hold, and nothing changed. The answer still shows the key's state.
+   * The result of a write that had no effect, because its condition did not hold.
    *
-   * @param revision of the key; 0 when absent
+   * @param revision the key's revision, or 0 if the key is absent
    */
   record ConditionFailed(long revision) implements Answer {}
 
@@ -40,6 +44,7 @@ public sealed interface Answer {
 
   record Absent() implements Answer {}
 
+  /** The result of a successful append. */
   record Done() implements Answer {}
 
   /** All elements of a list, in order. */
@@ -49,7 +54,7 @@ public sealed interface Answer {
     }
   }
 
-  /** The answer in words, for reports. */
+  /** Returns a description for reports. */
   default String describe() {
     return switch (this) {
       case Written(long revision, boolean existed) -> "written" + change(revision, existed);

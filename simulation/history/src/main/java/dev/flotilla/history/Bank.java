@@ -7,23 +7,26 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Judges the balances of accounts between which clients move money. Thread-safe. */
+/**
+ * The checker for a bank workload, in which clients transfer money between accounts and the total
+ * must stay constant. This class is thread-safe.
+ */
 public final class Bank {
-  /** What the transfers so far allow an account to have. */
+  /** The balances that an account may have, given that some transfers have an unknown outcome. */
   private record Range(long least, long most) {}
 
   private final SortedMap<String, Range> accounts = new TreeMap<>();
   private final long total;
 
-  /**
-   * @param opening each account's first balance
-   */
+  /** Creates a checker from each account's opening balance. */
   public Bank(Map<String, Long> opening) {
     opening.forEach((account, balance) -> accounts.put(account, new Range(balance, balance)));
     total = opening.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Records a transfer once, when its client has stopped retrying it. */
+  /**
+   * Records a transfer. Must be called once, after the client has stopped retrying the transfer.
+   */
   public synchronized void transferred(String from, String to, long amount, Ending ending) {
     if (ending != Ending.REFUSED) {
       change(from, -amount, ending == Ending.COMMITTED);
@@ -44,9 +47,10 @@ public final class Bank {
   }
 
   /**
-   * Judges the balances of one instant, such as a snapshot or a restore.
+   * Checks balances from a single point in time, such as a snapshot read or a restored backup. All
+   * accounts must exist, none may be overdrawn, and the total must be unchanged.
    *
-   * @return what is wrong; empty if all accounts are there, none is overdrawn, and the total holds
+   * @return the violations, or an empty list if there are none
    */
   public synchronized List<String> audit(Map<String, Long> balances) {
     List<String> wrong = new ArrayList<>();
@@ -69,8 +73,9 @@ public final class Bank {
   }
 
   /**
-   * Judges the balances after every transfer has been recorded. A transfer that is lost or applied
-   * twice keeps the total, but shows here, unless those with unknown outcomes can explain it.
+   * Checks the final balances, after every transfer has been recorded. Unlike {@link #audit}, this
+   * detects a lost or duplicated transfer, unless transfers with unknown outcomes can explain the
+   * difference.
    */
   public synchronized List<String> auditAtEnd(Map<String, Long> balances) {
     List<String> wrong = new ArrayList<>(audit(balances));

@@ -1,6 +1,6 @@
 package dev.flotilla.history;
 
-/** The precondition of a put or delete. */
+/** The precondition of a put or delete in a recorded history. */
 public sealed interface Condition {
   Condition NONE = new None();
   Condition ABSENT = new Absent();
@@ -15,7 +15,7 @@ public sealed interface Condition {
   /** The key is present with exactly this revision. */
   record RevisionIs(long revision) implements Condition {}
 
-  /** The words that follow the action in reports. */
+  /** Returns the suffix for the action's description in reports, such as {@code " if absent"}. */
   default String describe() {
     return switch (this) {
       case None() -> "";

@@ -8,14 +8,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reduces a violation until it is readable. Each reduction only removes information, so the
- * remaining history is impossible in the original run too:
+ * Shrinks a key's non-linearizable history to a small counterexample. Each step only removes
+ * information, so a violation in the result is also a violation in the original history:
  *
  * <ul>
- *   <li>The history ends at the first answer that cannot be explained: a prefix of a linearizable
- *       history is linearizable.
- *   <li>Answers are removed, one after the other, as long as the history stays impossible. A
- *       command without its answer becomes open; a read is dropped.
+ *   <li>The history is truncated at the first response that cannot be linearized. Binary search
+ *       finds that response, because every prefix of a linearizable history is linearizable.
+ *   <li>Responses are removed as long as the history stays non-linearizable. A write without its
+ *       response becomes indeterminate (it may or may not have taken effect), and a read is
+ *       dropped.
  * </ul>
  */
 final class Explanation {
@@ -28,8 +29,10 @@ final class Explanation {
   private long trialSteps;
 
   /**
-   * @param operations an impossible history
-   * @param maxSteps enough steps to prove that
+   * Creates a shrinker.
+   *
+   * @param operations a non-linearizable history
+   * @param maxSteps a search budget that suffices to prove the violation
    */
   Explanation(String key, List<RecordedOperation> operations, long maxSteps) {
     this.key = key;
@@ -62,7 +65,7 @@ final class Explanation {
     return new Verdict.Violation(key, culprit, because, text(all, reduced, culprit));
   }
 
-  /** The history as it was known at that moment. */
+  /** Returns the history as it was known at the given time. */
   private List<RecordedOperation> until(long nanos) {
     List<RecordedOperation> known = new ArrayList<>();
     for (RecordedOperation operation : operations) {
@@ -82,7 +85,10 @@ final class Explanation {
     }
   }
 
-  /** Removes answers in ever smaller chunks, so that a long history needs few trials. */
+  /**
+   * Removes responses in chunks of decreasing size, as in delta debugging, so that a long history
+   * needs few trials.
+   */
   private List<RecordedOperation> minimise(List<RecordedOperation> all, RecordedOperation culprit) {
     List<RecordedOperation> reduced = all;
     for (int piece = Math.max(1, all.size() / 2); ; piece /= 2) {

@@ -10,15 +10,19 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Operations by key, in the order of their calls. Refused operations and reads without an answer
- * are left out, because they constrain no other answer.
+ * The input of the linearizability check: client operations grouped by key, in invocation order.
+ * Rejected operations and reads without a response are omitted, because they constrain no other
+ * response.
  */
 public final class History {
   private final Map<String, List<RecordedOperation>> byKey = new TreeMap<>();
 
   /**
-   * @throws IllegalArgumentException when operations of a process overlap, a process continues
-   *     after an open operation, or a value is written twice: such a history proves nothing
+   * Creates a history.
+   *
+   * @throws IllegalArgumentException if the history is ill-formed: a process's operations overlap,
+   *     a process continues after an operation with an unknown outcome, or the same value is
+   *     written to a key twice
    */
   public History(List<RecordedOperation> operations) {
     List<RecordedOperation> ordered = new ArrayList<>(operations);
@@ -37,12 +41,12 @@ public final class History {
     byKey.forEach(History::rejectRepeatedValues);
   }
 
-  /** Operations by key, ascending, in the order of their calls. */
+  /** Returns each key's operations in invocation order, sorted by key. */
   public Map<String, List<RecordedOperation>> byKey() {
     return byKey;
   }
 
-  /** The number of operations to check. */
+  /** Returns the number of operations to check. */
   public int size() {
     return byKey.values().stream().mapToInt(List::size).sum();
   }

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks a history key by key, in rounds. Every key gets a small budget of steps first, and
- * undecided keys get more in the next round. So an easy violation is found before a hard key uses
- * up the time.
+ * Checks a history for linearizability, key by key and in rounds. Every key first gets a small
+ * budget of search steps, and undecided keys get a larger one in the next round. An easy violation
+ * is thus found before a hard key uses up the time.
  */
 public final class LinearizabilityChecker {
 
   /**
-   * Limits the cost of a search. A step tries to place one operation, and retains at most about a
-   * hundred bytes.
+   * Limits the cost of a search. A step tries to linearize one operation, and retains at most about
+   * a hundred bytes.
    *
-   * @param firstSteps for each key in the first round
-   * @param growth factor of the budget from round to round
+   * @param firstSteps the number of steps per key in the first round
+   * @param growth the factor by which the budget grows in each round
    */
   public record Budget(long firstSteps, int growth, int rounds) {
     public static final Budget DEFAULT = new Budget(20_000, 10, 3);

@@ -5,8 +5,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list that only grows. Every element is added by one operation. The list keeps the order of
- * appends, so that each answer is a prefix of every later one.
+ * The sequential specification of an append-only list, for the linearizability check. Each element
+ * is appended by exactly one operation, and each read is a prefix of every later read. The rank, a
+ * value that never decreases and that the search uses for pruning, is the list's length.
  */
 final class ListModel implements Model<List<String>> {
   @Override
@@ -42,6 +43,10 @@ final class ListModel implements Model<List<String>> {
     return answer instanceof Answer.Listed listed ? listed.elements().size() : UNRANKED;
   }
 
+  /**
+   * Returns whether {@code state} allows every continuation of {@code other}, which only an equal
+   * list does.
+   */
   @Override
   public boolean covers(List<String> state, List<String> other) {
     return state.equals(other);

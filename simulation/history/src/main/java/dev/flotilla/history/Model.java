@@ -3,51 +3,49 @@ package dev.flotilla.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sequential specification of an object.
+ * The sequential specification of an object, against which a history is checked for
+ * linearizability.
  *
- * @param <S> its state: immutable, with equality by content
+ * @param <S> the type of the object's state, which must be immutable and have value equality
  */
 sealed interface Model<S> permits RegisterModel, ListModel {
 
   S initial();
 
   /**
-   * The state after an operation with an answer.
-   *
-   * @return null when the object would not give this answer in this state
+   * Returns the state after an operation with the given response, or null if that response is
+   * impossible in this state.
    */
   @Nullable S answered(S state, Action action, Answer answer);
 
   /**
-   * The state after a command with an unknown outcome.
-   *
-   * @return null when the command would change nothing, which is the same as never having happened
+   * Returns the state after a write with an unknown outcome takes effect, or null if the write
+   * would change nothing, which is equivalent to its never happening.
    */
   @Nullable S unanswered(S state, Action action);
 
   /**
-   * A number that no operation decreases. A state whose rank is above that of a remaining answer
-   * cannot lead to that answer, so the search skips it early.
+   * Returns the state's rank, a number that no operation decreases. A state cannot lead to a
+   * response of a lower rank, so the search prunes the state if such a response remains.
    */
   long rank(S state);
 
   /**
-   * The rank of the state at the moment of the answer.
-   *
-   * @return {@link #UNRANKED} when the answer does not show it
+   * Returns the rank of the state at the time of the response, or {@link #UNRANKED} if the response
+   * does not reveal it.
    */
   long rank(Answer answer);
 
-  /** The rank of answers that do not show one. */
+  /** The rank of a response that reveals no rank. */
   long UNRANKED = Long.MAX_VALUE;
 
   /**
-   * Whether every continuation that is possible from {@code other} is also possible from {@code
-   * state}.
+   * Returns whether every continuation that is possible from {@code other} is also possible from
+   * {@code state}.
    */
   boolean covers(S state, S other);
 
-  /** The model of the objects that have this action. */
+  /** Returns the model of the object type to which the action belongs. */
   static Model<?> of(Action action) {
     return switch (action) {
       case Action.Put _, Action.Delete _, Action.Get _, Action.Increment _ -> new RegisterModel();
@@ -55,7 +53,10 @@ sealed interface Model<S> permits RegisterModel, ListModel {
     };
   }
 
-  /** The error for an action or answer of the wrong object type, which is a recording bug. */
+  /**
+   * Returns the exception for an action or response of the wrong object type, which indicates a bug
+   * in the recording.
+   */
   static IllegalArgumentException unexpected(Object what) {
     return new IllegalArgumentException("does not belong to this kind of object: " + what);
   }

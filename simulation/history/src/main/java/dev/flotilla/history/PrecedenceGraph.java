@@ -7,14 +7,15 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Says which transaction must come before which, and finds the shortest cycle.
+ * The precedence (serialization) graph of a history of transactions, with a search for its shortest
+ * cycle.
  *
- * <p>The first nodes are transactions. The others are junctions, which let many transactions
- * precede many others without an edge for each pair. They form no cycle among themselves, and add
- * nothing to the length of one.
+ * <p>The lowest-numbered nodes are transactions. The others are junctions: auxiliary nodes that let
+ * many transactions precede many others without an edge for each pair. Junctions form no cycle
+ * among themselves, and do not count towards a cycle's length.
  */
 final class PrecedenceGraph {
-  /** After this many steps the search settles for the shortest cycle that it has found. */
+  /** The number of steps after which the search returns the shortest cycle found so far. */
   private static final long MAX_STEPS = 50_000_000;
 
   enum Reason {
@@ -25,7 +26,9 @@ final class PrecedenceGraph {
   }
 
   /**
-   * @param key empty for real time
+   * A dependency between two nodes.
+   *
+   * @param key the key that causes the dependency, or empty for a real-time edge
    */
   record Edge(int from, int to, Reason reason, String key) {}
 
@@ -53,7 +56,7 @@ final class PrecedenceGraph {
     return nodes.size() - 1;
   }
 
-  /** Ignores an edge from a transaction to itself. */
+  /** Adds an edge, unless it is a self-loop. */
   void add(int from, int to, Reason reason, String key) {
     if (from != to) {
       Edge edge = new Edge(from, to, reason, key);
@@ -65,10 +68,11 @@ final class PrecedenceGraph {
   }
 
   /**
-   * Uses the graph up. Each search starts from one transaction, which is then removed together with
-   * every node that can no longer be on a cycle. So a graph without a cycle needs no search.
+   * Finds the shortest cycle, destroying the graph in the process. Each search starts from one
+   * transaction, which is then removed together with every node that can no longer be on a cycle.
+   * An acyclic graph therefore needs no search.
    *
-   * @return edges between transactions; empty if there is no cycle
+   * @return the cycle's edges between transactions, or an empty list if there is no cycle
    */
   List<Edge> shortestCycle() {
     for (Node node : nodes) {
@@ -95,7 +99,10 @@ final class PrecedenceGraph {
     return best;
   }
 
-  /** Breadth first, with one round for each transaction of the path. */
+  /**
+   * Searches breadth-first for a cycle through {@code start} with at most {@code limit}
+   * transactions, and returns whether there is one.
+   */
   private boolean returnsTo(int start, int limit, Edge[] reachedBy, int[] reachedFrom) {
     Deque<Integer> round = new ArrayDeque<>(List.of(start));
     for (int length = 1; length <= limit && !round.isEmpty(); length++) {

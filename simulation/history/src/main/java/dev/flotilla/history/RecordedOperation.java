@@ -3,13 +3,16 @@ package dev.flotilla.history;
 import java.util.Locale;
 
 /**
- * One operation of one client, retries included. All attempts with the same (client, seq) are one
- * operation, from the first call to the last answer.
+ * One client operation in a history that is checked for linearizability. Retries with the same
+ * client id and sequence number count as one operation, from the first invocation to the last
+ * response.
  *
- * @param id position in the order of calls; unique within a history
- * @param process the operations of a process do not overlap, and an open one is its last
- * @param callNanos before the first byte is sent
- * @param returnNanos after the answer is decoded; {@link #NEVER} when open
+ * @param id the position in invocation order, which is unique within a history
+ * @param process the id of a sequential client. A process's operations do not overlap, and only the
+ *     last may have an unknown outcome
+ * @param callNanos a time before the first byte was sent
+ * @param returnNanos a time after the response was decoded, or {@link #NEVER} if the outcome is
+ *     unknown
  */
 public record RecordedOperation(
     int id,
@@ -35,7 +38,7 @@ public record RecordedOperation(
     return completion instanceof Completion.Open;
   }
 
-  /** The same operation with an unknown outcome, which is a weaker constraint. */
+  /** Returns a copy with an unknown outcome, which is a weaker constraint. */
   RecordedOperation opened() {
     return ended(NEVER, Completion.OPEN);
   }
@@ -44,7 +47,7 @@ public record RecordedOperation(
     return new RecordedOperation(id, process, key, action, callNanos, atNanos, how);
   }
 
-  /** A line of readable text, with times in milliseconds since the given moment. */
+  /** Returns a one-line description, with times in milliseconds since {@code originNanos}. */
   String describe(long originNanos) {
     String end = isOpen() ? "..." : millis(returnNanos - originNanos);
     String outcome =

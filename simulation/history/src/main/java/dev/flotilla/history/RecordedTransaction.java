@@ -5,28 +5,27 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * One transaction on lists as its client saw it, retries with the same number included. A plain
- * read or write is a transaction on one key.
+ * A list-append transaction as its client observed it, including retries with the same sequence
+ * number. A plain read or write is a transaction on one key.
  *
- * <p>Flotilla's values are opaque, so a client appends by reading a list and putting the longer
- * one, on the condition that the key has not changed. That is a {@link Read} and an {@link Append}
- * of the transaction that has the put.
+ * <p>Flotilla's values are opaque, so a client appends by reading a list and writing the longer
+ * list on the condition that the key has not changed. This is recorded as a {@link Read} and an
+ * {@link Append} in the transaction that contains the write.
  *
- * @param id unique within a history
- * @param steps in their order; a read that was never answered is left out
- * @param returnNanos {@link RecordedOperation#NEVER} when the outcome is unknown
+ * @param id an id that is unique within a history
+ * @param steps the reads and appends in order, without reads that got no response
+ * @param returnNanos the time of the response, or {@link RecordedOperation#NEVER} if the outcome is
+ *     unknown
  */
 public record RecordedTransaction(
     int id, List<Access> steps, long callNanos, long returnNanos, Ending ending) {
 
-  /** What a transaction does with one key. */
+  /** A transaction's read of or append to one key. */
   public sealed interface Access {
     String key();
   }
 
-  /**
-   * @param elements the whole list; an absent key has none
-   */
+  /** A read of a whole list. An absent key reads as an empty list. */
   public record Read(String key, List<String> elements) implements Access {
     private static final int SHOWN = 4;
 
@@ -45,9 +44,7 @@ public record RecordedTransaction(
     }
   }
 
-  /**
-   * @param element no other append of the history gives it to this key
-   */
+  /** An append of an element that no other append in the history adds to this key. */
   public record Append(String key, String element) implements Access {
     @Override
     public String toString() {
@@ -55,12 +52,15 @@ public record RecordedTransaction(
     }
   }
 
-  /** What the client was told. */
+  /** The transaction's outcome as the client observed it. */
   public enum Ending {
     COMMITTED,
-    /** It had no effect and never will have one. Its reads promise nothing. */
+    /** The transaction had no effect and never will have one. No guarantee applies to its reads. */
     REFUSED,
-    /** It may take effect at any time after its call, or never. If it does, its reads hold. */
+    /**
+     * The transaction may take effect at any time after its invocation, or never. Its reads must be
+     * consistent only if it does.
+     */
     UNKNOWN
   }
 
@@ -78,7 +78,7 @@ public record RecordedTransaction(
     return "T" + id;
   }
 
-  /** A line of readable text, with times in milliseconds. */
+  /** Returns a one-line description, with times in milliseconds. */
   String describe() {
     return String.format(
         Locale.ROOT,

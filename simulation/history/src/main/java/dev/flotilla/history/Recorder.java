@@ -8,16 +8,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the operations of clients. Thread-safe, and deterministic on a single thread.
+ * Records client operations as a {@link History} for the linearizability check. This class is
+ * thread-safe, and deterministic on a single thread.
  *
  * <p>Timestamps strictly increase, even if the clock does not. The real-time order is preserved:
- * each timestamp is taken under the lock, before a request is sent or after its answer is decoded.
+ * each timestamp is taken under the lock, before a request is sent or after its response is
+ * decoded.
  */
 public final class Recorder {
 
   /**
-   * Limits the cost of a later search, which is exponential in the number of workers and grows with
-   * the operations per key.
+   * Limits the cost of the linearizability check, which is exponential in the number of workers and
+   * grows with the operations per key.
    */
   public record Bounds(int maxWorkers, int maxOperationsPerKey) {
     public static final Bounds DEFAULT = new Bounds(8, 400);
@@ -40,7 +42,7 @@ public final class Recorder {
   /**
    * Adds a client.
    *
-   * @throws IllegalStateException when there are as many as the bounds allow
+   * @throws IllegalStateException if the maximum number of workers has been reached
    */
   public synchronized Worker worker() {
     if (workers.size() >= bounds.maxWorkers()) {
@@ -51,12 +53,15 @@ public final class Recorder {
     return worker;
   }
 
-  /** How many more operations the key allows. Clients switch keys before this reaches 0. */
+  /**
+   * Returns how many more operations may be recorded for the key. Clients must switch keys before
+   * this reaches 0.
+   */
   public synchronized int remainingCapacity(String key) {
     return bounds.maxOperationsPerKey() - operationsOf.getOrDefault(key, 0);
   }
 
-  /** All operations so far. Those in flight count as open. */
+  /** Returns all operations so far. Operations in flight have an unknown outcome. */
   public synchronized History history() {
     List<RecordedOperation> all = new ArrayList<>(ended);
     for (Worker worker : workers) {
@@ -72,7 +77,7 @@ public final class Recorder {
     return lastNanos;
   }
 
-  /** A client with one operation at a time. */
+  /** A client that runs one operation at a time. */
   public final class Worker {
     private int process;
     private @Nullable Pending pending;
@@ -82,8 +87,8 @@ public final class Recorder {
     }
 
     /**
-     * The current process id. After an open operation it is a new one, because the old operation
-     * may still take effect.
+     * Returns the worker's logical process id. As in Jepsen, the id changes after an operation with
+     * an unknown outcome, because that operation may still take effect.
      */
     public int process() {
       synchronized (Recorder.this) {
@@ -94,8 +99,8 @@ public final class Recorder {
     /**
      * Begins an operation. Call this before any byte is sent.
      *
-     * @throws IllegalStateException while another operation of this worker is in flight, or when
-     *     the key has no room
+     * @throws IllegalStateException if this worker has an operation in flight, or the key has no
+     *     remaining capacity
      */
     public Pending begin(String key, Action action) {
       synchronized (Recorder.this) {
@@ -121,7 +126,7 @@ public final class Recorder {
     }
   }
 
-  /** An operation in flight. It ends exactly once. */
+  /** An operation in flight, which must be completed exactly once. */
   public final class Pending {
     private final Worker worker;
     private final RecordedOperation operation;
@@ -133,8 +138,8 @@ public final class Recorder {
     }
 
     /**
-     * An attempt ended with an unknown outcome, and another one with the same (client, seq)
-     * follows. A later refusal then does not prove that the operation had no effect.
+     * Records that an attempt had an unknown outcome and will be retried with the same client id
+     * and sequence number. A later rejection then does not prove that the operation had no effect.
      */
     public void attemptInDoubt() {
       synchronized (Recorder.this) {
@@ -142,14 +147,17 @@ public final class Recorder {
       }
     }
 
-    /** The operation took effect. Call this after the answer is decoded. */
+    /** Records that the operation took effect. Call this after the response is decoded. */
     public void ok(Answer answer) {
       synchronized (Recorder.this) {
         end(nextTimestamp(), new Completion.Ok(answer));
       }
     }
 
-    /** The answer says that the operation had no effect. */
+    /**
+     * Records that the operation was rejected without effect. If an earlier attempt is in doubt,
+     * the outcome is recorded as unknown instead.
+     */
     public void refused() {
       synchronized (Recorder.this) {
         if (inDoubt) {
@@ -160,7 +168,7 @@ public final class Recorder {
       }
     }
 
-    /** The outcome is unknown. */
+    /** Records that the operation's outcome is unknown. */
     public void open() {
       synchronized (Recorder.this) {
         end(RecordedOperation.NEVER, Completion.OPEN);

@@ -4,20 +4,25 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key with put, get, delete, their conditions, and increments of numbers. The revisions of a
- * key strictly increase with every write and delete. They may have gaps, because the keys of a slot
- * share a counter.
+ * The sequential specification of a single key with get, conditional put and delete, and increment,
+ * for the linearizability check. A key's revision strictly increases with every write and delete,
+ * so it serves as the rank by which the search prunes states. Revisions may have gaps, because the
+ * keys of a slot share a counter.
  *
- * <p>After a write without an answer, only a lower bound of its revision is known. The first answer
- * that shows the revision fixes it. It is exact to track only the lowest possible revision: because
- * gaps are allowed, a later revision fits some choice if and only if it fits the lowest one.
+ * <p>After a write without a response, only a lower bound of the revision is known, until a later
+ * response reveals the exact value. Tracking only the lower bound loses no precision: because gaps
+ * are allowed, a later revision is consistent with some choice if and only if it is consistent with
+ * the lowest one.
  */
 final class RegisterModel implements Model<RegisterModel.State> {
 
   /**
-   * @param value null when the key is absent
-   * @param exact whether the revision is known, or only its lower bound
-   * @param revision of the last write; for an absent key, the lower bound for its last delete
+   * The state of the key.
+   *
+   * @param value the value, or null if the key is absent
+   * @param exact whether {@code revision} is exact rather than a lower bound
+   * @param revision the revision of the last write, or for an absent key a lower bound on the
+   *     revision of its last delete
    */
   record State(@Nullable String value, boolean exact, long revision) {
     boolean present() {
@@ -90,7 +95,7 @@ final class RegisterModel implements Model<RegisterModel.State> {
     };
   }
 
-  /** The number that an increment adds to. */
+  /** Returns the value as a number, treating an absent key as 0. */
   private static long value(State state) {
     return state.value() == null ? 0 : Long.parseLong(state.value());
   }
@@ -151,7 +156,9 @@ final class RegisterModel implements Model<RegisterModel.State> {
   }
 
   /**
-   * @param value null for the delete of a key that was present
+   * Returns the state after a successful write, or null if the response is impossible.
+   *
+   * @param value the new value, or null for the delete of a key that was present
    */
   private static @Nullable State written(
       State state, @Nullable String value, Condition condition, Answer.Written written) {
@@ -162,7 +169,8 @@ final class RegisterModel implements Model<RegisterModel.State> {
   }
 
   /**
-   * The lower bound of the key's last revision if the condition holds, else {@link #IMPOSSIBLE}.
+   * Returns the lower bound of the key's revision if the condition can hold, or else {@link
+   * #IMPOSSIBLE}.
    */
   private static long revisionBefore(State state, Condition condition) {
     return switch (condition) {
@@ -185,7 +193,10 @@ final class RegisterModel implements Model<RegisterModel.State> {
     return fails ? shown(state, shown) : null;
   }
 
-  /** The state after an answer that changes nothing and shows the key's revision, 0 when absent. */
+  /**
+   * Returns the state after a response that only reveals the key's revision (0 for an absent key),
+   * or null if that revision is impossible.
+   */
   private static @Nullable State shown(State state, long shown) {
     if (shown == 0) {
       return state.present() ? null : state;

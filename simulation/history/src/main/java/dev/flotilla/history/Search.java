@@ -10,19 +10,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for an order of one key's operations that explains all answers: Wing and Gong's
- * depth-first search with Lowe's memoization of (operations placed, state reached).
+ * Searches for a linearization of one key's operations, using Wing and Gong's depth-first search
+ * with Lowe's memoization of (operations placed, state reached).
  *
- * <p>An operation can be next when no other unplaced operation returned before it was called.
- * Answered operations must all be placed. Open ones (outcome unknown) are optional, at any time
- * after their call. They are tried last, because most runs do not need them.
+ * <p>An operation can be placed next if no other unplaced operation returned before it was called.
+ * All completed operations must be placed. Indeterminate operations, whose outcome is unknown, may
+ * be placed at any time after their call or not at all. They are tried last, because most histories
+ * do not need them.
  *
- * <p>Two pruning rules keep the search complete. First, a state is skipped when its rank is above
- * that of a remaining answer. Second, an open operation is not placed directly before an operation
- * that is possible without it: leaving it out allows at least the same continuations, including
- * placing it later.
+ * <p>Two pruning rules apply, and neither loses a solution. First, a state is skipped if its rank
+ * (a model-defined number that never decreases) is above that of a remaining response. Second, an
+ * indeterminate operation is not placed directly before an operation that is possible without it,
+ * because leaving it out allows at least the same continuations, including placing it later.
  *
- * @param <S> the model's state
+ * @param <S> the type of the model's state
  */
 final class Search<S> {
   enum Result {
@@ -36,25 +37,25 @@ final class Search<S> {
   /**
    * A state on the search path.
    *
-   * @param last the operation that led here; -1 at the beginning
-   * @param lowest position of the first unplaced operation in the order of ranks
-   * @param candidates the operations that can be next and have not been tried
+   * @param last the index of the operation that led to this state, or -1 for the initial state
+   * @param lowest the position of the first unplaced operation in rank order
+   * @param candidates the operations that can be placed next and have not been tried
    */
   private record Frame<S>(S state, int last, int lowest, Iterator<Integer> candidates) {}
 
-  /** An answered operation, and the rank that its answer shows. */
+  /** A completed operation and the rank of its response. */
   private record Ranked(int operation, long rank) {}
 
   private final Model<S> model;
 
-  /** The answered operations in the order of calls, then the open ones in the order of calls. */
+  /** The completed operations followed by the indeterminate ones, each in invocation order. */
   private final List<RecordedOperation> operations = new ArrayList<>();
 
   private final int answered;
   private final BitSet placed = new BitSet();
   private final Set<Placed<S>> memo = new HashSet<>();
 
-  /** Ascending by rank. Answers that show none come last. */
+  /** The completed operations, sorted by rank. Responses without a rank come last. */
   private final List<Ranked> ranked = new ArrayList<>();
 
   private final List<Frame<S>> path = new ArrayList<>();
@@ -117,7 +118,10 @@ final class Search<S> {
     };
   }
 
-  /** Whether the candidate is possible without the open operation that led to the frame. */
+  /**
+   * Returns whether the frame was reached by an indeterminate operation that the candidate does not
+   * need.
+   */
   private boolean canDoWithout(Frame<S> top, int candidate, S state) {
     if (top.last < answered) {
       return false;
@@ -134,7 +138,7 @@ final class Search<S> {
     return lowest;
   }
 
-  /** The unplaced operations that were called before the first of them returned. */
+  /** Returns the unplaced operations that were called before any unplaced operation returned. */
   private Iterator<Integer> candidates() {
     List<Integer> found = new ArrayList<>();
     long firstReturn = RecordedOperation.NEVER;
@@ -144,7 +148,7 @@ final class Search<S> {
         firstReturn = Math.min(firstReturn, operation.returnNanos());
         found.add(i);
       } else if (i < answered) {
-        i = answered - 1; // the other answered ones were called even later
+        i = answered - 1; // Skip the remaining completed operations, which were called even later.
       }
     }
     return found.iterator();

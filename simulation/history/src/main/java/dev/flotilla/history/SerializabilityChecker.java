@@ -24,18 +24,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that transactions which read lists and append unique elements are strictly serializable.
+ * Checks that transactions which read lists and append unique elements are strictly serializable,
+ * as in the list-append test of Jepsen's Elle.
  *
- * <p>A list shows the order of its appends, so no search is needed: the history is legal exactly if
- * its reads agree on these orders, and the dependencies that follow from them have no cycle with
- * real time. A legal history takes time in proportion to its size, and one sort.
+ * <p>A list reveals the order of its appends, so no search is needed: the history is legal if and
+ * only if its reads agree on these orders, and the resulting dependencies form no cycle with the
+ * real-time order. A junction is an auxiliary graph node that replaces a quadratic number of edges.
+ * Checking a legal history takes linear time, plus one sort.
  */
 public final class SerializabilityChecker {
   private static final int MAX_OF_A_KIND = 5;
 
   /**
-   * @param effective transactions that committed, or whose outcome is unknown and that were seen
-   * @param anomalies the first few of each kind, and one cycle
+   * The result of a check.
+   *
+   * @param effective the number of transactions that committed, or whose outcome is unknown but
+   *     whose appends were read
+   * @param anomalies the first few anomalies of each kind, including at most one cycle
    */
   public record Report(int effective, List<Anomaly> anomalies) {
     public boolean passed() {
@@ -50,11 +55,13 @@ public final class SerializabilityChecker {
     }
   }
 
-  /** An append. Transactions are named by their position in the history. */
+  /** An appended element. Transactions are identified by their index in the history. */
   private static final class Element {
     final int writer;
 
-    /** What the same transaction appended to the key just before. */
+    /**
+     * The previous element that the same transaction appended to the key, or null if there is none.
+     */
     final @Nullable String previous;
 
     boolean ordered;
@@ -65,7 +72,7 @@ public final class SerializabilityChecker {
     }
   }
 
-  /** A read that found this many elements of other transactions. */
+  /** A read that returned {@code length} elements appended by other transactions. */
   private record Sighting(int reader, int length) {}
 
   private static final class KeyOrder {
@@ -90,8 +97,10 @@ public final class SerializabilityChecker {
   }
 
   /**
-   * @throws IllegalArgumentException if an element is appended to a key twice: such a history
-   *     proves nothing
+   * Checks a history.
+   *
+   * @throws IllegalArgumentException if an element is appended to a key twice, which makes the
+   *     history ambiguous
    */
   public static Report check(List<RecordedTransaction> transactions) {
     return new SerializabilityChecker(transactions).check();
@@ -179,7 +188,7 @@ public final class SerializabilityChecker {
     }
   }
 
-  /** Judges an element that no read has shown at this position before. */
+  /** Checks an element at a position that no earlier read has covered. */
   private void order(int reader, Read read, int position) {
     String name = read.elements().get(position);
     Element element = key(read.key()).elements.get(name);
@@ -202,7 +211,10 @@ public final class SerializabilityChecker {
     element.ordered = true;
   }
 
-  /** -1 for an element that is reported already, and so has no place in the graph. */
+  /**
+   * Returns the transaction that appended the element, or -1 if the element was already reported as
+   * an anomaly and is therefore left out of the graph.
+   */
   private int writerOf(KeyOrder key, String name) {
     Element element = key.elements.get(name);
     return element != null && effective.get(element.writer) ? element.writer : -1;
@@ -231,7 +243,10 @@ public final class SerializabilityChecker {
     addBeforeUnseen(name, sawAll, unseen);
   }
 
-  /** Those whose appends no read has. They follow all others, in an order that nothing tells. */
+  /**
+   * Returns the transactions whose appends to the key were never read. These appends follow all
+   * others, in an unknown order.
+   */
   private SequencedSet<Integer> unseenWriters(String name, KeyOrder key) {
     SequencedSet<Integer> unseen = new LinkedHashSet<>();
     key.elements.forEach((text, element) -> {
@@ -259,11 +274,13 @@ public final class SerializabilityChecker {
       if (!unseen.contains(reader)) {
         graph.add(reader, junction, Reason.READ_WRITE, name);
       } else if (firstOfBoth < 0) {
-        // Through the junction it would precede itself.
+        // This reader is also an unseen writer, so an edge to the junction would create a false
+        // cycle.
         firstOfBoth = reader;
         unseen.forEach(writer -> graph.add(reader, writer, Reason.READ_WRITE, name));
       } else {
-        // This closes a cycle of two, so further edges could not make a shorter one.
+        // This edge closes a cycle of length two, so further edges could not produce a shorter
+        // cycle.
         graph.add(reader, firstOfBoth, Reason.READ_WRITE, name);
       }
     }
@@ -275,7 +292,10 @@ public final class SerializabilityChecker {
     }
   }
 
-  /** A chain of junctions, one for each answer, leads from an answer to every later call. */
+  /**
+   * Adds the real-time order as a chain of junctions, one per response, that leads from each
+   * response to every later invocation.
+   */
   private void addRealTime() {
     Deque<Integer> byReturn =
         effective.stream()

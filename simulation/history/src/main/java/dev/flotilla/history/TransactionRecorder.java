@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Records the transactions of any number of clients. Thread-safe. Timestamps strictly increase,
- * even if the clock does not.
+ * Records the transactions of any number of clients as a history for the {@link
+ * SerializabilityChecker}. Timestamps strictly increase, even if the clock does not. This class is
+ * thread-safe.
  */
 public final class TransactionRecorder {
   private final LongSupplier monotonicNanos;
@@ -20,10 +21,10 @@ public final class TransactionRecorder {
   }
 
   /**
-   * Begins a transaction, whose outcome is unknown until it is ended. Call this before any byte is
-   * sent.
+   * Records the start of a transaction, whose outcome counts as unknown until one is reported. Must
+   * be called before the request is sent.
    *
-   * @param steps its appends, and the earlier reads that it checks
+   * @param steps the transaction's appends, and the earlier reads that the transaction validates
    */
   public synchronized Begun begin(List<? extends Access> steps) {
     int id = transactions.size() + 1;
@@ -33,7 +34,7 @@ public final class TransactionRecorder {
     return new Begun(id - 1);
   }
 
-  /** All transactions so far. */
+  /** Returns all transactions recorded so far. */
   public synchronized List<RecordedTransaction> history() {
     return List.copyOf(transactions);
   }
@@ -43,7 +44,7 @@ public final class TransactionRecorder {
     return lastNanos;
   }
 
-  /** A transaction in flight. It ends at most once. */
+  /** A transaction in flight, whose outcome may be recorded at most once. */
   public final class Begun {
     private final int index;
     private boolean inDoubt;
@@ -52,14 +53,17 @@ public final class TransactionRecorder {
       this.index = index;
     }
 
-    /** A try ended with an unknown outcome, so a later refusal proves nothing. */
+    /**
+     * Records that an attempt ended with an unknown outcome, so a later rejection does not prove
+     * that the transaction had no effect.
+     */
     public void attemptInDoubt() {
       synchronized (TransactionRecorder.this) {
         inDoubt = true;
       }
     }
 
-    /** It took effect, with the steps that it began with. */
+    /** Records that the transaction committed, with the steps that were passed to {@code begin}. */
     public void committed() {
       synchronized (TransactionRecorder.this) {
         end(transactions.get(index).steps(), Ending.COMMITTED);
@@ -67,9 +71,9 @@ public final class TransactionRecorder {
     }
 
     /**
-     * It took effect.
+     * Records that the transaction committed.
      *
-     * @param steps all of them, now with the reads of the answer
+     * @param steps all steps of the transaction, including the reads returned in the response
      */
     public void committed(List<? extends Access> steps) {
       synchronized (TransactionRecorder.this) {
@@ -77,7 +81,10 @@ public final class TransactionRecorder {
       }
     }
 
-    /** The answer says that it had no effect. */
+    /**
+     * Records a response saying that the transaction had no effect. Does nothing if an earlier
+     * attempt is in doubt.
+     */
     public void refused() {
       synchronized (TransactionRecorder.this) {
         if (!inDoubt) {

@@ -2,7 +2,7 @@ package dev.flotilla.history;
 
 import java.util.List;
 
-/** The result of checking a history. Only {@link Linearizable} is a pass. */
+/** The result of checking a history for linearizability. Only {@link Linearizable} is a pass. */
 public sealed interface Verdict {
 
   default boolean passed() {
@@ -10,19 +10,19 @@ public sealed interface Verdict {
   }
 
   /**
-   * The answers on every key can be explained.
+   * The operations on every key have a valid linearization.
    *
-   * @param steps total number of search steps
+   * @param steps the total number of search steps
    */
   record Linearizable(int keys, int operations, long steps) implements Verdict {}
 
   /**
-   * No order explains the answers on this key.
+   * The operations on one key have no valid linearization.
    *
-   * @param culprit the first answer, by time of return, that cannot be explained
-   * @param because a small set of answers that contradict each other, in the order of calls; the
-   *     culprit is among them
-   * @param explanation all of it as readable text
+   * @param culprit the first operation, by response time, that cannot be linearized
+   * @param because a small set of contradictory operations, including the culprit, in invocation
+   *     order
+   * @param explanation a readable description of the violation
    */
   record Violation(
       String key, RecordedOperation culprit, List<RecordedOperation> because, String explanation)
@@ -33,10 +33,10 @@ public sealed interface Verdict {
   }
 
   /**
-   * The search reached its limit. The history is undecided, and the run counts as failed.
+   * The search reached its step limit. The history is undecided, and the run counts as failed.
    *
    * @param keys the undecided keys
-   * @param steps for each key in the last round
+   * @param steps the number of search steps allowed per key in the search's last round
    */
   record BudgetExceeded(List<String> keys, long steps) implements Verdict {
     public BudgetExceeded {

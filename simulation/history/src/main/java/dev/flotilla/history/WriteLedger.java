@@ -7,8 +7,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Compares the reported outcomes of writes with a final read of all elements. Scales to millions of
- * elements, while the linearizability search handles hundreds. Thread-safe.
+ * Detects lost and duplicated writes, like Jepsen's set test. Each write adds a unique element, and
+ * the outcomes reported to clients are compared with a final read of all elements. This check
+ * scales to millions of elements, whereas the linearizability search handles hundreds. This class
+ * is thread-safe.
  */
 public final class WriteLedger {
   private enum WriteOutcome {
@@ -20,10 +22,12 @@ public final class WriteLedger {
   private final Map<String, WriteOutcome> outcomes = new TreeMap<>();
 
   /**
-   * @param lost acknowledged, but absent
-   * @param doubled present more than once
-   * @param revived present, although its write was refused
-   * @param strange present, but never written
+   * The differences between the reported outcomes and the final read.
+   *
+   * @param lost the elements that were acknowledged but are absent
+   * @param doubled the elements that are present more than once
+   * @param revived the elements that are present although their write was rejected
+   * @param strange the elements that are present but were never written
    */
   public record Findings(
       int acked,
@@ -36,17 +40,17 @@ public final class WriteLedger {
     }
   }
 
-  /** The write was acknowledged. */
+  /** Records that the write was acknowledged. */
   public void acked(String element) {
     recordOutcome(element, WriteOutcome.OK);
   }
 
-  /** The write was refused and must never take effect. */
+  /** Records that the write was rejected, and must therefore never take effect. */
   public void refused(String element) {
     recordOutcome(element, WriteOutcome.REFUSED);
   }
 
-  /** The outcome of the write is unknown. */
+  /** Records that the outcome of the write is unknown. */
   public void open(String element) {
     recordOutcome(element, WriteOutcome.OPEN);
   }
@@ -57,7 +61,7 @@ public final class WriteLedger {
     }
   }
 
-  /** All elements that a client tried to write, ascending. */
+  /** Returns all elements that a client tried to write, in ascending order. */
   public synchronized List<String> elements() {
     return List.copyOf(outcomes.keySet());
   }
@@ -67,7 +71,9 @@ public final class WriteLedger {
   }
 
   /**
-   * @param times how often each element is present; those left out are absent
+   * Compares the recorded outcomes with the final read.
+   *
+   * @param times the number of occurrences of each element; an element without an entry is absent
    */
   public synchronized Findings judge(Map<String, Integer> times) {
     Predicate<String> present = element -> times.getOrDefault(element, 0) > 0;

@@ -6,7 +6,10 @@ import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.World;
 import java.time.Duration;
 
-/** The clocks of the agent's machine. Its wall clock is right unless a fault sets it. */
+/**
+ * The simulated clocks of the agent, the process that takes backups. The wall clock is correct
+ * unless a fault sets an offset.
+ */
 public final class AgentClock implements Clock {
   private final World world;
   private long offsetMillis;

@@ -26,10 +26,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** The real parts that a node has for backups, wired as the server wires them. */
+/**
+ * Runs the production backup components on each simulated node, wired as in the server. The
+ * components serve checkpoints and take consistent cuts (one log position per group), for which the
+ * leaders briefly hold back new writes.
+ */
 final class BackupNodes {
 
-  /** Of one node process. */
+  /** The backup components of one node process. */
   record Parts(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
 
   private final SimulatedControlPlane plane;
@@ -37,7 +41,10 @@ final class BackupNodes {
   private final SplittableRandom random;
   private final Map<Integer, Parts> parts = new TreeMap<>();
 
-  /** The calls of a cut leave at different times, so that writes can pass between them. */
+  /**
+   * The maximum random delay of each request that a cut sends to a leader, which lets writes slip
+   * in between the requests.
+   */
   private final long maxSkewNanos;
 
   BackupNodes(World world, SimulatedControlPlane plane, WriteChain chain) {
@@ -72,12 +79,12 @@ final class BackupNodes {
     }
   }
 
-  /** The node must be up. */
+  /** Returns the components of a node, which must be up. */
   Parts of(Host host) {
     return Objects.requireNonNull(parts.get(host.id()));
   }
 
-  /** One attempt, on a node that takes itself for the leader of {@code meta}. */
+  /** Makes one attempt to take a cut, on a node that believes it leads the metadata group. */
   CompletableFuture<Cut> cut(Host host) {
     return plane
         .stateOn(host.id())

@@ -10,11 +10,17 @@ import dev.flotilla.simulation.workload.WriteChain.Write;
 import dev.flotilla.simulation.world.Protobufs;
 import java.util.Optional;
 
-/** Looks for the writes of the chain in a state machine. */
+/**
+ * Looks up the writes of a {@code WriteChain}, the simulated client that makes numbered sequential
+ * writes, in a restored or recovered state machine.
+ */
 final class ChainReader {
   private ChainReader() {}
 
-  /** Empty when the group does not serve the key's slot. */
+  /**
+   * Returns whether the state machine contains the write, or empty if its group does not serve the
+   * key's slot.
+   */
   static Optional<Boolean> has(StateMachine machine, Write write) {
     if (write.isInKeyspace()) {
       var range = RangeRequest.newBuilder().setKey(write.key());

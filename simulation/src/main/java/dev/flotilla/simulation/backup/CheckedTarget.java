@@ -25,12 +25,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * A target that goes down, and at whose writes the agent is killed. The agent may end after any
- * write, so each one must leave every backup with all its objects, and a whole backup if there was
- * one.
+ * An in-memory target (backup storage location) that injects outages, corrupts backups, and kills
+ * the agent (the backup process) after a write. Because the agent may die after any write, this
+ * class checks that each write leaves every backup with all its objects, and never removes the last
+ * intact backup. Backups are grouped by generation, the history of a cluster between two restores.
  */
 public final class CheckedTarget implements Target {
-  /** The agent's process ends. An Error, so that the agent does not catch it. */
+  /**
+   * Simulates the death of the agent's process. Extends {@link Error} so that the agent does not
+   * catch it.
+   */
   static final class AgentKilled extends Error {
     private static final long serialVersionUID = 1L;
 
@@ -42,10 +46,10 @@ public final class CheckedTarget implements Target {
   private final World world;
   private final MemoryTarget objects = new MemoryTarget();
 
-  /** Reads without faults. */
+  /** A view of the stored backups that bypasses fault injection. */
   private final Archive archive = new Archive(new ObjectStore(objects, null), ParallelWork.SERIAL);
 
-  /** The right content of the objects that are damaged now. */
+  /** The original contents of the currently corrupted objects, by name. */
   private final SortedMap<String, byte[]> originals = new TreeMap<>();
 
   private final Consumer<String> pruned;
@@ -55,7 +59,9 @@ public final class CheckedTarget implements Target {
   private int writesToKill;
 
   /**
-   * @param pruned hears the id of each backup that is deleted
+   * Creates an empty target.
+   *
+   * @param pruned receives the id of each backup that is deleted
    */
   CheckedTarget(World world, Consumer<String> pruned) {
     this.pruned = pruned;
@@ -70,12 +76,15 @@ public final class CheckedTarget implements Target {
     this.down = down;
   }
 
-  /** Kills the agent after its Nth put or delete from now; 0 = never. */
+  /**
+   * Kills the agent after the given number of further puts and deletes, or never if the number is
+   * 0.
+   */
   public void killAgentAfter(int writes) {
     writesToKill = writes;
   }
 
-  /** From now on a bit flips in each new backup, in an object that no other one has. */
+  /** Starts flipping one bit in each new backup, in an object that no other backup shares. */
   public void damageNewBackups() {
     damaging = true;
   }

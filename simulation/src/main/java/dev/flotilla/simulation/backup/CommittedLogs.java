@@ -14,13 +14,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Every entry that the groups have applied, and the highest numbers that clients may have seen. */
+/**
+ * Records every log entry that the simulated groups apply, so that restore checks can replay the
+ * logs. Also tracks the revisions, log indexes and lease ids that clients may have seen, which a
+ * restored cluster must not reuse.
+ */
 final class CommittedLogs {
   private final Map<Integer, List<CommittedEntry>> logs = new TreeMap<>();
   private final Set<Long> leases = new TreeSet<>();
   private long highestNumber;
 
-  /** Records what a group's checker sees. */
+  /** Wraps a group's checker so that the applied entries are also recorded here. */
   CommandChecker recording(int group, CommandChecker checker) {
     List<CommittedEntry> log = logs.computeIfAbsent(group, _ -> new ArrayList<>());
     return new CommandChecker() {
@@ -56,17 +60,23 @@ final class CommittedLogs {
     highestNumber = Math.max(highestNumber, number);
   }
 
-  /** Of all revisions and log indexes, which are the positions of watches. */
+  /**
+   * Returns the highest revision or log index so far. Clients see log indexes as the positions of
+   * watches.
+   */
   long highestNumber() {
     return highestNumber;
   }
 
-  /** Returns whether no lease has had this id. */
+  /** Records a lease id, and returns whether the id is new. */
   boolean noteLease(long id) {
     return leases.add(id);
   }
 
-  /** The entries from the first up to a position of a cut. */
+  /**
+   * Returns a group's entries from the start of its log up to its position in a backup's consistent
+   * cut.
+   */
   List<CommittedEntry> upTo(CutGroup end) {
     List<CommittedEntry> log = logs.getOrDefault(end.getGroup(), List.of());
     int count = (int) end.getIndex();

@@ -26,9 +26,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Takes a group's majority away just after it has acknowledged a write, when its followers do not
- * know of the commit yet. What a recovery reads from a survivor that took part must have the write.
- * The recovery goes no further, because the other nodes come back.
+ * Checks disaster recovery from a single surviving replica. Stops all other nodes of a group just
+ * after a write is acknowledged, before the followers learn of the commit, and requires that the
+ * state recovered from a follower that stored the entry contains the write. The recovery is not
+ * completed, because the other nodes restart.
  */
 public final class RecoveryCheck {
   private final World world;
@@ -40,6 +41,8 @@ public final class RecoveryCheck {
   }
 
   /**
+   * Schedules the check for the next acknowledged write.
+   *
    * @param lose stops the given nodes
    */
   public void atNextWrite(Consumer<List<Host>> lose) {

@@ -68,14 +68,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores cuts into clusters of one to four groups. Each must have a gapless prefix of the chain,
- * with every write that was acknowledged before the cut began and none that was sent after it
- * ended. Its numbers must be above those of the old cluster and of every earlier restore.
+ * Restores each consistent cut (one log position per group) of a simulation run into a cluster of
+ * one to four groups, and checks the result against a client's numbered sequential writes. The
+ * restored cluster must contain a gapless prefix of those writes, with every write acknowledged
+ * before the cut began and none sent after it ended. The restored revisions and log indexes must
+ * exceed those of the old cluster and of every earlier restore.
  */
 final class RestoreCheck {
   private static final long MICROS_BETWEEN_RESTORES = 1_000_000;
 
-  /** A revision counts for its slot, so the newest writes' slots are tried. */
+  /**
+   * The number of most recently written keys that are written again to check their new revisions.
+   * Several keys are needed because each slot has a separate revision counter.
+   */
   private static final int REWRITTEN_KEYS = 6;
 
   private final World world;
@@ -104,11 +109,15 @@ final class RestoreCheck {
     this.writes = writes;
     this.cache = world.hasCaches() ? new SurvivingCache(world) : null;
     this.random = world.randomStream(22_003, 0);
-    // The operator's clock is behind those that faults have set ahead.
+    // The restore uses the true time, which is behind the node clocks that faults have set ahead.
     this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;
   }
 
-  /** The archive lacks the cuts that were pruned, or that no backup came before. */
+  /**
+   * Restores and checks every cut, and then the end of the archive. A cut that is not in the
+   * archive, because it was pruned or precedes the first backup, is replayed from the recorded
+   * logs.
+   */
   void check(List<TakenCut> cuts) throws IOException {
     List<Generation> generations = archive.generations();
     List<ArchivedCut> archived = new ArrayList<>(archive.cuts(generations.getFirst()));
@@ -138,7 +147,7 @@ final class RestoreCheck {
     world.marks().hit(Mark.END_RESTORED);
   }
 
-  /** Without what the agent adds to a cut. */
+  /** Returns the cut without the fields that the backup service adds when archiving it. */
   private static ArchivedCut asTaken(ArchivedCut archived) {
     ArchivedCut.Builder cut = archived.toBuilder().clearClockMillis();
     cut.getPositionsBuilderList().forEach(CutPosition.Builder::clearAdded);
@@ -171,9 +180,11 @@ final class RestoreCheck {
   }
 
   /**
-   * Returns the numbers of the writes that the new cluster has.
+   * Builds and checks a new cluster from the replayed groups, and returns the sequence numbers of
+   * the writes that it contains.
    *
-   * @param cut null for the end of the archive, which may have half a transaction
+   * @param cut the restored cut, or null for the end of the archive, which may contain a partial
+   *     transaction
    */
   private BitSet rebuild(
       List<Replay> old, long labelMillis, @Nullable TakenCut cut, Workspace workspace)
@@ -240,7 +251,8 @@ final class RestoreCheck {
   }
 
   /**
-   * The coordinator of a large transaction may outlive the restore that has dropped its intents.
+   * Checks that the primary group ("anchor" on the wire) rejects a late Commit. The coordinator of
+   * a large transaction may outlive a restore that has dropped its write intents.
    */
   private void requireRefused(StateMachine anchor, Command commit) {
     CommandResult result =
@@ -321,7 +333,7 @@ final class RestoreCheck {
     }
   }
 
-  /** Returns the revision of the write. */
+  /** Writes the key again, and returns its new revision. */
   private static long rewrite(StateMachine machine, Write write) {
     if (write.isInKeyspace()) {
       return inKeyspace(

@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.function.IntFunction;
 
 /**
- * Checks that a restored cut has each transaction whole or not at all, and no lock. That must also
- * hold after coordinators which have outlived the restore have sent their Commits.
+ * Checks that a cluster restored from a consistent cut (one log position per group) has no locks,
+ * and contains each transaction of the bank workload completely or not at all. Atomicity must still
+ * hold after coordinators that outlived the restore send their Commit to the transaction's primary
+ * slot ("anchor" on the wire).
  *
- * @param owner the restored group of a slot
+ * @param owner maps a slot to the state machine of its restored group
  */
 record RestoredTransactions(TxnWorkload workload, Marks marks, IntFunction<StateMachine> owner) {
   private static final int LATE_COMMITS = 12;

@@ -27,11 +27,16 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The real service of {@code backup run}, the chain of writes, and the checks of both. */
+/**
+ * Runs the agent (the production backup service of {@code backup run}) in a simulation, and checks
+ * its backups. The agent stores backups, logs and consistent cuts (one log position per group) in a
+ * target, its storage location. Restores are checked against the numbered sequential writes of a
+ * {@link WriteChain}.
+ */
 public final class SimulatedBackups {
   private static final long RESTART_NANOS = 300_000_000L;
 
-  /** Time limit for the archive to catch up, once the cluster has. */
+  /** The time limit for the archive to catch up after the cluster has converged. */
   private static final long CATCH_UP_NANOS = 15_000_000_000L;
 
   private static final long POLL_NANOS = 100_000_000L;
@@ -49,15 +54,20 @@ public final class SimulatedBackups {
   private final SplittableRandom random;
   private MemoryTarget spool = new MemoryTarget();
 
-  /** Empty while the agent is down. */
+  /** The agent's periodic tasks, or an empty list while the agent is down. */
   private List<ServiceTask> tasks = List.of();
 
-  /** When each task is due; the first also when the agent starts again. */
+  /**
+   * The time at which each task is due. While the agent is down, the only element is its restart
+   * time.
+   */
   private long[] dueNanos = {RESTART_NANOS};
 
   /**
-   * @param transactions null when no client sends any
-   * @param redis null when no client sends Redis commands
+   * Creates the agent's environment.
+   *
+   * @param transactions the transactional clients, or null if there are none
+   * @param redis the Redis clients, or null if there are none
    */
   public SimulatedBackups(
       World world,
@@ -92,13 +102,16 @@ public final class SimulatedBackups {
     return clock;
   }
 
-  /** While the agent's clock or those of all nodes are right, no young backup is deleted. */
+  /**
+   * Checks that a deleted backup was older than the retention period. This is required as long as
+   * either the agent's clock or all nodes' clocks are correct.
+   */
   private void checkAge(String backup) {
     if (clock.hasJumped() && world.hosts().stream().anyMatch(host -> host.clock().hasJumped())) {
       return;
     }
     long label = ObjectNames.millisOf(backup);
-    // A group's time may lag a little behind clocks that are right.
+    // A group's clock may lag slightly behind correct wall clocks.
     long slackNanos = clock.hasJumped() ? settings.keep().toNanos() / 2 : 0;
     long youngNanos = world.timeline().nowNanos() - settings.keep().toNanos() + slackNanos;
     source.cuts().stream()
@@ -118,20 +131,23 @@ public final class SimulatedBackups {
     return recovery;
   }
 
-  /** Makes the first task due, which takes a cut and collects the log. */
+  /** Makes the agent's first task, which takes a cut and archives the logs, due immediately. */
   public void cutSoon() {
     dueNanos[0] = 0;
   }
 
-  /** Lets the checks see a group's entries too. */
+  /**
+   * Wraps a group's checker so that the applied entries are also recorded for the restore checks.
+   */
   public CommandChecker recording(int group, CommandChecker checker) {
     return logs.recording(group, checker);
   }
 
   /**
-   * Runs the agent until a time. A step that has started by then is finished.
+   * Runs the agent and the cluster until the given time. A task that has started by then runs to
+   * completion.
    *
-   * @param cluster runs the cluster alone until a time
+   * @param cluster runs only the cluster until a given time
    */
   public void runUntil(long untilNanos, LongConsumer cluster) {
     while (world.violation() == null && world.timeline().nowNanos() < untilNanos) {
@@ -189,7 +205,10 @@ public final class SimulatedBackups {
     dueNanos = new long[] {world.timeline().nowNanos() + RESTART_NANOS};
   }
 
-  /** Is called when the cluster has recovered: lets the archive catch up, and restores each cut. */
+  /**
+   * Waits for the archive to catch up, and then restores and checks each cut. Must be called after
+   * the cluster has converged.
+   */
   public void check(LongConsumer cluster) {
     long beganNanos = world.timeline().nowNanos();
     try {
@@ -208,7 +227,7 @@ public final class SimulatedBackups {
     }
   }
 
-  /** Whether the archive can restore a cut that began after the last write. */
+  /** Returns whether the archive can restore a cut that began after the last write. */
   private boolean hasCaughtUp() throws IOException {
     long lastNanos = chain.writes().getLast().ackedNanos();
     long newestMillis =

@@ -50,18 +50,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as the agent sees it, over the last balancer's links. It stands in for the gRPC
- * adapter: it knows where the replicas are, and keeps the record of backups itself.
+ * The simulated cluster as seen by the agent (the backup process), which reads logs, checkpoints
+ * and consistent cuts (one log position per group) over the last balancer's network links. Replaces
+ * the gRPC adapter, but locates replicas directly, and keeps the backup record (the writer's lease
+ * and progress) in a field instead of the metadata group.
  */
 final class SimulatedSource implements ClusterSource {
   private static final long CALL_NANOS = 1_200_000_000L;
   private static final long PATIENCE_NANOS = 800_000_000L;
   private static final long RETRY_NANOS = 40_000_000L;
 
-  /** A log takes several pages. */
+  /** A small page size, so that reading a log takes several pages. */
   private static final int PAGE_BYTES = 16 << 10;
 
-  /** What a node does for a call. */
+  /** The node's side of a remote call. */
   private interface Serve<T> {
     CompletableFuture<T> on(Host host) throws IOException;
   }
@@ -78,7 +80,10 @@ final class SimulatedSource implements ClusterSource {
   private final List<TakenCut> cuts = new ArrayList<>();
   private BackupRecord record = BackupRecord.getDefaultInstance();
 
-  /** The latest time of {@code meta} that the agent has heard, by which its lease counts. */
+  /**
+   * The latest time of the metadata group's clock that the agent has seen. The agent's lease is
+   * measured against this time.
+   */
   private long metaMillis;
 
   SimulatedSource(World world, SimulatedControlPlane plane, MetaChecker meta, BackupNodes nodes) {
@@ -89,7 +94,7 @@ final class SimulatedSource implements ClusterSource {
     this.random = world.randomStream(22_002, 0);
   }
 
-  /** All cuts so far, oldest first. */
+  /** Returns all cuts taken so far, oldest first. */
   List<TakenCut> cuts() {
     return List.copyOf(cuts);
   }
@@ -119,7 +124,7 @@ final class SimulatedSource implements ClusterSource {
 
   @Override
   public WriterLease acquire(String target, String name, Duration ttl) {
-    // There is one agent, so each of its lives may be the same writer.
+    // There is only one agent, so it can use the same writer token after every restart.
     UpdateRecordRequest.Builder request =
         UpdateRecordRequest.newBuilder()
             .setTarget(target)
@@ -193,7 +198,7 @@ final class SimulatedSource implements ClusterSource {
     });
   }
 
-  /** Any node that takes itself for the leader, a deposed one too. */
+  /** Returns a random node that believes it leads the metadata group, possibly a deposed leader. */
   private Host metaLeader() throws SourceException {
     return replicasOf(Topology.META).stream()
         .filter(host -> leads(host, Topology.META))
@@ -206,7 +211,7 @@ final class SimulatedSource implements ClusterSource {
     return status != null && status.role() == Role.LEADER;
   }
 
-  /** The open replicas, in a random order. */
+  /** Returns the hosts with an open replica of the group, in random order. */
   private List<Host> replicasOf(int group) throws SourceException {
     if (meta.isRemoved(group)) {
       throw new SourceException(Reason.NO_SUCH_GROUP, "g" + group + " is removed");
@@ -396,7 +401,10 @@ final class SimulatedSource implements ClusterSource {
     return new SourceException(reason, failure.toString());
   }
 
-  /** Lets the cluster run meanwhile. A violation ends the agent. */
+  /**
+   * Runs the simulation until the future completes or the timeout passes. Throws any violation
+   * found meanwhile, which stops the agent.
+   */
   private void await(CompletableFuture<?> answer, long nanos) {
     long untilNanos = world.timeline().nowNanos() + nanos;
     do {

@@ -32,8 +32,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cache of a balancer that lives through one restore after another. Each new cluster has the
- * same node, term and cursors as the one before, so only its leaderships' numbers differ.
+ * Checks that a balancer's read cache is invalidated when the balancer keeps running across
+ * successive restores. The cache validates its records by roll calls: quorum checks that confirm
+ * the leader and return the keys changed since a cursor. Each restored cluster has the same node,
+ * term and cursors as the previous one, so the cache can detect the restore only by the unique
+ * number that identifies each period of leadership.
  */
 final class SurvivingCache implements LiveLayout, NodeConnections, NodeConnections.NodeChannel {
   private static final GroupView.Leader LEADER = new GroupView.Leader(1, 1);
@@ -45,7 +48,7 @@ final class SurvivingCache implements LiveLayout, NodeConnections, NodeConnectio
   private long restores;
 
   SurvivingCache(World world) {
-    // No time passes, because every answer comes at once.
+    // Delayed tasks never run, because every response is immediate and no time passes.
     RouterEnvironment.Timer timer =
         (delayNanos, task) -> {
           if (delayNanos == 0) {
@@ -65,7 +68,9 @@ final class SurvivingCache implements LiveLayout, NodeConnections, NodeConnectio
   }
 
   /**
-   * @param restored the numbers of the writes that the new cluster has
+   * Switches to a newly restored cluster, and checks that cached reads return its contents.
+   *
+   * @param restored the sequence numbers of the writes that the new cluster contains
    */
   void check(
       SlotTable slots, Map<Integer, StateMachine> machines, List<Write> writes, BitSet restored) {

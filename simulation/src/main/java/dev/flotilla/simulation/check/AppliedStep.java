@@ -6,7 +6,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.simulation.world.Violation;
 
-/** A step of a transaction, with its answer and its group's time. */
+/**
+ * A command of the two-phase commit protocol that a group has applied, with its log index, the
+ * group's clock and the result.
+ */
 record AppliedStep(int group, long index, long clockMillis, Command command, CommandResult result) {
   Violation breaks(String rule, String how) {
     return new Violation(

@@ -7,9 +7,10 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Checks that an elected leader has the votes of a quorum, and that these come from the replicas
- * registered in its membership. A replica that replaced a lost one does not know how its
- * predecessor voted (H50).
+ * Checks that an elected leader has the votes of a quorum, and that each vote comes from the
+ * incarnation registered in the leader's membership. An incarnation is a replica's random id, which
+ * changes when its disk is lost. The new replica must not count, because it does not know how its
+ * predecessor voted (H50 in docs/internals/hazards.md).
  */
 final class Candidacy {
   private record Vote(int node, long incarnation) {}

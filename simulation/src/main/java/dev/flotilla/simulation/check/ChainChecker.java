@@ -5,7 +5,10 @@ import dev.flotilla.simulation.world.Violation;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Checks that the logs of all replicas have the same checksum at the same position. */
+/**
+ * Checks that the logs of all replicas have the same chained checksum, which covers an entry and
+ * all its predecessors, at the same position.
+ */
 final class ChainChecker {
   private record At(int group, long index, long term) {}
 

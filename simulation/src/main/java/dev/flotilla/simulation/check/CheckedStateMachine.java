@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** A state machine whose calls are checked. */
+/**
+ * A decorator that checks the simulator's invariants on the calls to a replica's state machine.
+ *
+ * @param latestMillis supplies an upper bound for the group's clock
+ */
 record CheckedStateMachine(
     int node, StateMachine machine, ApplyChecker checker, LongSupplier latestMillis, World world)
     implements StateMachine {
@@ -56,13 +60,15 @@ record CheckedStateMachine(
       for (int i = 0; i < entries.size(); i++) {
         checker.applied(node, entries.get(i), results.get(i));
       }
-      // A walk after every write would take too long, and a wrong count stays wrong.
+      // Scanning after every client write would be too slow. A wrong count persists, so a later
+      // scan still finds it.
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
         QuotaChecks.requireRightCounts(machine, "n" + node + " at " + machine.applied());
       }
       if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_COUNTER_AUDIT == 0)) {
         StateAudits.requireRightCounters(machine, "n" + node + " at " + machine.applied());
-        // Staged pages are gone by the end of a run, so their owners must be checked meanwhile.
+        // Pages that large transactions stage before they commit are gone by the end of a run, so
+        // the audit for orphaned pages must also happen during the run.
         if (machine instanceof KvStateMachine && world.marks().count(Mark.NEW_PAGES_STAGED) > 0) {
           StateAudits.requireSound(machine, "n" + node + " at " + machine.applied());
         }

@@ -3,12 +3,17 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.util.List;
 
-/** Checks the command and query results of one group. Throws a violation for a wrong result. */
+/**
+ * Checks the command and query results of one simulated group. The methods throw a {@code
+ * Violation} if a result is wrong.
+ */
 public interface CommandChecker {
 
   /** Called once for each entry, in order, when the first replica has applied it. */
   void applied(CommittedEntry entry, List<byte[]> results);
 
-  /** Called for each answer to a client's query, which the replica gave at a log index. */
+  /**
+   * Called for each result of a client's query, with the log index that the replica had applied.
+   */
   void queried(int node, long index, byte[] query, byte[] result);
 }

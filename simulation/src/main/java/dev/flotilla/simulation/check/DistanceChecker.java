@@ -16,16 +16,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a run in which nothing fails: distance alone causes no election, no suspect or degraded
- * node, and no aborted move. What follows from a step of the planner is not due to distance.
+ * Checks, in a multi-site run without faults, that network latency alone causes no election, no
+ * suspect or degraded node, and no aborted move (slot migration). A group is exempt shortly after a
+ * planned change: a leadership transfer, a replica relocation or the group's removal.
  */
 public final class DistanceChecker {
-  /** A transfer has had all its effects after this time. */
+  /**
+   * The time after which a planned change, such as a leadership transfer, has had all its effects.
+   */
   private static final long AFTEREFFECTS_NANOS = 2_000_000_000L;
 
   private final World world;
 
-  // Both by group.
+  // Both maps are keyed by group.
   private final Map<Integer, Long> ledTerms = new TreeMap<>();
   private final Map<Integer, Long> lastStepNanos = new TreeMap<>();
 
@@ -35,7 +38,7 @@ public final class DistanceChecker {
     this.world = world;
   }
 
-  /** Is called regularly. */
+  /** Checks for unexpected elections. Must be called periodically. */
   public void sample() {
     if (state == null) {
       return;
@@ -48,7 +51,8 @@ public final class DistanceChecker {
         lastStepNanos.put(group, world.timeline().nowNanos());
       }
       CoreStatus leader = world.leaderStatus(group);
-      // A first leader that is deposed before it commits has only met another candidate.
+      // Ignore a leader that has not committed yet: a group's first leader may be deposed by a
+      // competing candidate.
       Long before =
           leader == null || !leader.membershipSettled() ? null : ledTerms.put(group, leader.term());
       if (leader != null && before != null && leader.term() > before && !hadStep(group)) {

@@ -12,7 +12,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiPredicate;
 
-/** Checks that the terms, votes and acknowledgements that a replica sent survive restarts. */
+/**
+ * Checks that the terms, votes and acknowledgements that a replica has sent survive its restarts.
+ * References such as H14 are to docs/internals/hazards.md.
+ */
 final class DurabilityChecker {
   /** The term and the end of the log in a candidate's vote request. */
   private record Campaign(long term, long lastTerm, long lastIndex) {}
@@ -35,8 +38,9 @@ final class DurabilityChecker {
   }
 
   /**
-   * Resets the expectations when the incarnation changes after a wiped or damaged disk. That is
-   * safe, because the new replica's messages do not count until the group readmits it (H50).
+   * Resets the expectations when the incarnation (the replica's random id) changes after a wiped or
+   * damaged disk. Resetting is safe because the new replica's messages do not count until the group
+   * readmits it (H50).
    */
   private void setIncarnation(long incarnationNow) {
     if (incarnation == incarnationNow) {
@@ -86,7 +90,7 @@ final class DurabilityChecker {
   void checkSent(RaftMessage message, ReplicaView log) {
     setIncarnation(message.getIncarnation());
     switch (message.getBodyCase()) {
-      // Both carry a term that no replica has entered yet.
+      // Pre-vote messages carry a term that no replica has entered yet.
       case PRE_VOTE_REQUEST, PRE_VOTE_REPLY -> {
         return;
       }
@@ -108,9 +112,9 @@ final class DurabilityChecker {
   }
 
   /**
-   * Whether an acknowledgement is for the current leader. One for a deposed leader may have waited
-   * for a slow disk while the newer leader replaced the entries. It is equivalent to a message that
-   * the network delayed.
+   * Returns whether an acknowledgement is addressed to the current leader. An acknowledgement to a
+   * deposed leader may have waited for a slow disk while the newer leader replaced the entries,
+   * which is equivalent to a network delay.
    */
   static boolean isForItsLeader(RaftMessage acknowledgement, ReplicaView view) {
     return acknowledgement.getTerm() == view.status().term();
@@ -146,7 +150,7 @@ final class DurabilityChecker {
     return view.log().entries(index, index).getFirst().term();
   }
 
-  /** A newer leader replaced all entries after {@code index}. */
+  /** Records that a newer leader has replaced all entries after {@code index}. */
   void truncatedAfter(long index, ReplicaView view) {
     if (index < ackedIndex) {
       ackedIndex = index;
@@ -170,8 +174,8 @@ final class DurabilityChecker {
     if (found == ackedTerm) {
       return;
     }
-    // A newer leader may have replaced the entry in the same pass in which the power was cut. Then
-    // the log ends in that leader's term, which a lost write cannot cause.
+    // A newer leader may have replaced the entry in the event-loop iteration in which the power was
+    // cut. The log then ends in that leader's term, which a lost write cannot cause.
     boolean replaced = status.lastTerm() > ackedTerm && !isCommitted.test(ackedIndex, ackedTerm);
     if (!replaced) {
       throw new Violation(

@@ -16,7 +16,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A node's log as it would be after a power loss now, with everything unsynced lost. */
+/**
+ * A simulated node's WAL as it would be after an immediate power loss that discards all unsynced
+ * data.
+ */
 final class DurableImage implements AutoCloseable {
   private final WriteAheadLog log;
   private final int node;
@@ -45,7 +48,7 @@ final class DurableImage implements AutoCloseable {
     return log.group(group).map(GroupLog::hardState).orElse(HardState.INITIAL);
   }
 
-  /** Whether the group's log has the entry, or has compacted it. */
+  /** Returns whether the group's log contains the entry or has compacted it. */
   boolean holds(int group, long index, long term) {
     GroupLog stored = log.group(group).orElse(null);
     if (stored == null || index > stored.lastIndex()) {

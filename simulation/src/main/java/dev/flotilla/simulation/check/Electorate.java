@@ -10,18 +10,19 @@ import java.util.stream.Collectors;
 
 /**
  * Checks at commit time that no replica without the entry could win an election among the running
- * replicas (thesis 3.6.1). This finds bugs that would otherwise show only after a rare election, as
- * in figure 3.7 of the thesis.
+ * replicas (the election restriction, section 3.6.1 of Ongaro's Raft thesis). This check finds bugs
+ * that would otherwise show only after a rare election, as in figure 3.7 of the thesis.
  *
  * <p>There are no false positives. A majority has the entry, and an entry of the leader's term at
- * or after its index. So each log of that majority is more up to date than any log without the
- * entry. This remains true, because only leaders with the entry can truncate those logs.
+ * or after its index. Each log of that majority is therefore more up to date than any log without
+ * the entry. This remains true, because only leaders with the entry can truncate those logs.
  */
 final class Electorate {
   /**
-   * A replica that is running.
+   * A running replica.
    *
-   * @param holds whether it has the entry, or has compacted it
+   * @param incarnation the replica's random id, which changes when its disk is lost
+   * @param holds whether the replica's log contains the entry or has compacted it
    */
   record Voter(
       int node,
@@ -32,7 +33,10 @@ final class Electorate {
       long lastIndex,
       boolean holds) {
 
-    /** A removed replica votes too: the candidate may know a later membership that includes it. */
+    /**
+     * Returns whether the replica grants votes. A removed replica does, because the candidate may
+     * know a later membership that includes it.
+     */
     private boolean mayVote() {
       return membershipStatus == MembershipStatus.MEMBER
           || membershipStatus == MembershipStatus.REMOVED;
@@ -72,8 +76,8 @@ final class Electorate {
   }
 
   /**
-   * Whether the vote of a replica counts. Once any node's replica is registered, only registered
-   * ones count.
+   * Returns whether a replica's vote counts. Once the membership has registered any incarnation,
+   * only the votes of registered incarnations count.
    */
   static boolean counts(Membership membership, int node, long incarnation) {
     long registered = membership.incarnationOf(node);

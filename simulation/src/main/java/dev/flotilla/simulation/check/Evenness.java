@@ -12,8 +12,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Judges where replicas and leaders are, from the leaders' own logs: all groups have three live
- * voters, and no single step would spread or balance them better.
+ * Checks the placement of replicas and leaders, based on the leaders' own membership. Every group
+ * must have three live voters, and no single replica relocation or leadership transfer may improve
+ * the spread over zones or the balance between nodes.
  */
 public final class Evenness {
   private static final int VOTERS = 3;
@@ -24,7 +25,9 @@ public final class Evenness {
   private final SortedMap<Integer, Integer> leaders = new TreeMap<>();
 
   /**
-   * @param nodes those that run and belong to the cluster
+   * Captures the current placement.
+   *
+   * @param nodes the running nodes that belong to the cluster
    */
   public Evenness(World world, List<Integer> nodes) {
     this.world = world;
@@ -38,7 +41,7 @@ public final class Evenness {
     }
   }
 
-  /** Empty when nothing could be better. */
+  /** Describes the possible improvements, or returns an empty list if there are none. */
   public List<String> flaws() {
     List<String> flaws = new ArrayList<>();
     voters.forEach((group, now) -> {
@@ -78,7 +81,9 @@ public final class Evenness {
     return leaders.values().stream().filter(leader -> leader == node).count();
   }
 
-  /** Whether all nodes are within one of each other, in replicas and in leaderships. */
+  /**
+   * Returns whether the nodes' replica counts differ by at most one, and their leader counts too.
+   */
   public boolean isWithinOne() {
     return Stream.<ToLongFunction<Integer>>of(this::replicas, this::leaderships)
         .map(count -> nodes.stream().mapToLong(count).summaryStatistics())

@@ -23,24 +23,24 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the logs of one group's replicas. Leaders only append. Entries with equal index and term
- * are equal, and so are all entries before them (log matching). A committed entry stays committed
- * and is in the log of every later leader (leader completeness). See figure 3.2 of the thesis.
+ * Checks the logs of one group's replicas for the safety properties in figure 3.2 of Ongaro's Raft
+ * thesis, including leader append-only, log matching and leader completeness. Committed entries
+ * must stay committed. A log's base is its last compacted position. References such as H45 are to
+ * docs/internals/hazards.md.
  */
 final class GroupLogs {
   /**
-   * Number of checks during which a removed leader may stay leader. If it learned of the committed
-   * removal from a snapshot, it steps down only after the next commit.
+   * The number of checks for which a removed leader may stay leader. A leader that learned of its
+   * committed removal from a snapshot steps down only after the next commit.
    */
   private static final int MAX_CHECKS_AFTER_REMOVAL = 20;
 
-  /** The position of an entry. */
   private record At(long index, long term) {}
 
   /** The hash of an entry, and the term of the one before it. */
   private record Content(long hash, long previousTerm) {}
 
-  /** A replica's log since its last start, as of the last check. */
+  /** A shadow copy of a replica's log and state since its last start, as of the last check. */
   private static final class Shadow {
     final List<Long> terms = new ArrayList<>();
     long baseIndex;
@@ -69,14 +69,12 @@ final class GroupLogs {
       return baseIndex + terms.size();
     }
 
-    /**
-     * @param index from the base to the last index
-     */
+    /** Returns the term at an index between the base and the last index, inclusive. */
     long termAt(long index) {
       return index == baseIndex ? baseTerm : terms.get((int) (index - baseIndex) - 1);
     }
 
-    /** Whether the log has the entry, or has compacted it. */
+    /** Returns whether the log contains the entry or has compacted it. */
     boolean holds(long index, long term) {
       return index <= baseIndex || (index <= lastIndex() && termAt(index) == term);
     }
@@ -120,7 +118,7 @@ final class GroupLogs {
    */
   private final TreeSet<Long> repairedBases = new TreeSet<>();
 
-  /** Terms of the committed entries; index 1 is at position 0. */
+  /** The terms of the committed entries, starting with log index 1. */
   private final List<Long> committed = new ArrayList<>();
 
   /** The voters that committed each entry, by index. */
@@ -129,7 +127,7 @@ final class GroupLogs {
   /**
    * The voters whose majority committed an entry.
    *
-   * @param outgoing empty unless the membership was joint
+   * @param outgoing the old voters of a joint membership, or an empty set
    */
   record Committers(Set<Integer> voters, Set<Integer> outgoing) {
     /**
@@ -155,7 +153,7 @@ final class GroupLogs {
     return committed.size();
   }
 
-  /** Whether the entry with this index and term is known to be committed. */
+  /** Returns whether the entry with this index and term is known to be committed. */
   boolean isCommitted(long index, long term) {
     return index >= 1 && index <= committed.size() && committedTerm(index) == term;
   }
@@ -164,12 +162,12 @@ final class GroupLogs {
     return committed.get((int) index - 1);
   }
 
-  /** The voters that committed an entry; null when unknown. */
+  /** Returns the voters that committed an entry, or null if they are unknown. */
   @Nullable Committers committersOf(long index) {
     return committers.get(index);
   }
 
-  /** The newest membership that is known to be committed. */
+  /** Returns the newest membership that is known to be committed. */
   Membership newestMembership() {
     return committedMemberships.isEmpty()
         ? Membership.EMPTY
@@ -417,8 +415,8 @@ final class GroupLogs {
       return;
     }
     committed.add(term);
-    // If the leader lost power in the committing pass, followers reveal the commit. They may not
-    // know the leader's membership, so the voters stay unknown.
+    // If the leader lost power just as it committed, followers reveal the commit. They may not know
+    // the leader's membership, so the voters stay unknown.
     if (status.role() == Role.LEADER) {
       committers.put(index, Committers.of(status));
     }
@@ -482,8 +480,8 @@ final class GroupLogs {
   }
 
   /**
-   * Checks that no leader of an earlier term has a lease when an entry is committed: it would
-   * answer reads without that entry (H4, H5, H7).
+   * Checks that no leader of an earlier term has a read lease when an entry is committed, because
+   * that leader would serve reads without the entry (H4, H5, H7).
    */
   private void checkLeases(int node, long term) {
     shadows.forEach((other, shadow) -> {
@@ -524,8 +522,8 @@ final class GroupLogs {
 
   /**
    * Compares a snapshot's membership with the one committed at its index. An empty membership means
-   * unknown: a replica that installs it stays passive until the next membership entry. It is
-   * allowed only between a log repair and that entry.
+   * unknown, and keeps the installing replica passive until the next membership entry. An empty
+   * membership is allowed only between a log repair and that entry.
    */
   private void checkMembershipAt(int node, String verb, long index, Membership membership) {
     Map.Entry<Long, Membership> known = committedMemberships.floorEntry(index);
@@ -563,6 +561,7 @@ final class GroupLogs {
     Electorate.check(group, index, term, voters);
   }
 
+  /** Returns the prefix that identifies a replica in a violation's message. */
   private String at(int node) {
     return "g" + group + " n" + node + ": ";
   }

@@ -17,11 +17,15 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks the health marks in {@code meta}: only a silent node is declared dead, only a node that is
- * worse off than its peers is degraded, and at most a minority of each group.
+ * Checks the node health states (health marks) stored in the metadata group against the faults that
+ * the simulator injected. Only an unresponsive node may be declared dead. Only a node that performs
+ * worse than its peers may be marked degraded, and at most a minority of each group.
  */
 public record HealthChecker(World world, NodeConditions conditions) {
-  /** A score looks back over a window, and must then stay bad for a while. */
+  /**
+   * How long before a node is marked degraded the causing fault may have occurred. A health score
+   * covers a sliding window, and must then stay bad for a while.
+   */
   private static final long SICKNESS_SPAN_NANOS =
       PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).plusSeconds(2).toNanos();
 
@@ -80,7 +84,8 @@ public record HealthChecker(World world, NodeConditions conditions) {
                         each, NodeCondition.MAYBE_SICK, atNanos, SICKNESS_SPAN_NANOS)
                     > 0)
             .toList();
-    // A node has few links. If most lead to sick nodes, nobody can tell which end is at fault.
+    // A node has few links. If most lead to unhealthy nodes, failure detection cannot determine
+    // which end is at fault.
     boolean byLinks =
         mark.getSymptom() == Symptom.SYMPTOM_PACKET_LOSS
             || mark.getSymptom() == Symptom.SYMPTOM_LATE_HEARTBEATS;
@@ -89,7 +94,10 @@ public record HealthChecker(World world, NodeConditions conditions) {
     }
   }
 
-  /** A group whose members were recorded after the decision may have got a degraded voter. */
+  /**
+   * Checks that at most a minority of each group is degraded. Skips a group whose membership is
+   * changing, because it may have gained a degraded voter after the decision to mark this node.
+   */
   private static void checkMinority(int node, ClusterState before, ClusterState after) {
     for (GroupSpec spec : after.specs().values()) {
       List<Integer> voters =

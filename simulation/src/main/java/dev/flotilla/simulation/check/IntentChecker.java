@@ -27,16 +27,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps its own account of the headers and intents of large transactions, for {@link TxnChecker}. A
- * Resolve does not tell which intents it has ended, so a header's keys count as possibly locked
- * from its first Resolve to its last.
+ * Checks large transactions, which use two-phase locking, against an independent model, on behalf
+ * of {@link TxnChecker}. An intent is a stored lock on one key, later with the key's write. The
+ * intents of one transaction attempt in one slot share a uniquely numbered header, and the header
+ * in the primary slot ("anchor" on the wire) is the primary lock, which has a lease. An attempt's
+ * ballot is its priority in lock conflicts, where the lower ballot is the older one.
+ *
+ * <p>The protocol's steps are Lock, Stage (store a collection's new pages), Prepare, Commit or
+ * Abort, and Resolve (apply or drop intents). A Resolve does not report which intents it has
+ * removed, so a header's keys count as possibly locked from its first Resolve to its last.
  */
 final class IntentChecker {
   private static final String APPLIED = "intents are applied exactly if a decision lists them";
   private static final String EXCLUSIVE = "nothing else changes or locks a key with an intent";
   private static final String PRIMARY = "only its primary lock decides a large transaction";
 
-  /** All large attempts have one ballot, so the random part identifies an attempt. */
+  /**
+   * Identifies a header. All large attempts have the same ballot, so the random part of an
+   * attempt's id suffices.
+   */
   private record Place(long attempt, int slot) {}
 
   private record Grant(long attempt, ByteString key) {}
@@ -46,7 +55,10 @@ final class IntentChecker {
     final long number;
     final Set<ByteString> granted = new LinkedHashSet<>();
 
-    /** The keys of all its Locks. Those that are not granted may have a queued intent. */
+    /**
+     * The keys of all Lock steps for this header. A key that was not granted may have a queued
+     * intent.
+     */
     final Set<ByteString> requested = new LinkedHashSet<>();
 
     /** The keys whose intents certainly exist, granted or queued. */
@@ -58,7 +70,7 @@ final class IntentChecker {
     boolean isAborted;
     boolean isResolving;
 
-    /** Whether the stored header certainly has its outcome. */
+    /** Whether the stored header is certain to record the commit or abort. */
     boolean hasOutcome;
 
     Header(int group, long number) {
@@ -202,8 +214,9 @@ final class IntentChecker {
   }
 
   /**
-   * A transaction keeps its locks while it waits for a higher ballot, and an intent may wait for
-   * those.
+   * Checks a step that was rejected because of a lock. An ordinary transaction must not have a
+   * lower ballot than an intent that blocks it: the transaction would keep its locks while waiting,
+   * and could deadlock with an intent that waits for them.
    */
   void refused(AppliedStep step) {
     LockedKey met = step.result().getLocked();
@@ -214,7 +227,7 @@ final class IntentChecker {
     }
   }
 
-  /** Checks an Abort that has found no decision. */
+  /** Checks an Abort that found no commit decision. */
   void aborted(AppliedStep step, Attempt attempt) {
     Header primary = header(attempt, attempt.getAnchorSlot());
     if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
@@ -265,7 +278,9 @@ final class IntentChecker {
     return header != null && header.isCommitted;
   }
 
-  /** Checks a snapshot that was answered from the newest state of its group. */
+  /**
+   * Checks a large transaction's snapshot read that was served from the newest state of its group.
+   */
   void read(Snapshot snapshot, QueryResult result) {
     if (result.getLocked().getAttempt().equals(snapshot.getOwner())) {
       throw new Violation(

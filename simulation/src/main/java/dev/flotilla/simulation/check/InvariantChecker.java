@@ -35,11 +35,15 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
-/** Checks the invariants after every event. */
+/**
+ * Checks the Raft, durability and resource invariants after every event of a simulation run. A pass
+ * is one iteration of a node's thread, a roll call is a balancer's ReadIndex-style quorum check,
+ * and an incarnation is a replica's random id, which changes when its disk is lost.
+ */
 public final class InvariantChecker implements RunObserver {
   /**
-   * Covers the difference between two clocks from drift and slow disks. Injected jumps are much
-   * larger.
+   * The allowed difference between two clocks due to drift and slow disks. Injected clock jumps are
+   * much larger.
    */
   private static final long CLOCK_TOLERANCE_MILLIS = 60_000;
 
@@ -48,7 +52,7 @@ public final class InvariantChecker implements RunObserver {
 
   private static final int BOUNDS_EVERY_PASSES = 500;
 
-  /** The data of a correct run needs a fraction of this. */
+  /** The limit on a node's disk usage. A correct run needs only a fraction of it. */
   private static final long MAX_DISK_BYTES = 16L << 20;
 
   private static final long MAX_LOG_ENTRIES = 20_000;
@@ -64,7 +68,7 @@ public final class InvariantChecker implements RunObserver {
   private final ChainChecker chains = new ChainChecker();
   private final Map<Integer, ApplyChecker> applyCheckers = new TreeMap<>();
 
-  /** By group, then by node. */
+  /** The per-replica checkers, by group and then by node. */
   private final Map<Integer, Map<Integer, ReplicaChecks>> replicas = new TreeMap<>();
 
   /** Ids of snapshot transfers that were offered but have sent no chunk yet. */
@@ -74,8 +78,10 @@ public final class InvariantChecker implements RunObserver {
   private long samples;
 
   /**
-   * @param commands finds the command checker of a group; first called when a node starts
-   * @param removed whether {@code meta} has removed a group
+   * Creates the checker.
+   *
+   * @param commands returns the command checker of a group; first called when a node starts
+   * @param removed tests whether a group has been removed from the cluster
    */
   public InvariantChecker(World world, IntFunction<CommandChecker> commands, IntPredicate removed) {
     this.removed = removed;
@@ -199,7 +205,7 @@ public final class InvariantChecker implements RunObserver {
     }
   }
 
-  /** Whether all groups of a damaged host have admitted its replicas again, or removed them. */
+  /** Returns whether all groups of a damaged host have readmitted or removed its replicas. */
   private boolean hasRejoined(Host host) {
     return host.groups().stream()
         .allMatch(group -> {
@@ -332,7 +338,7 @@ public final class InvariantChecker implements RunObserver {
             checkImage(host, group, match, term);
           }
         } else if (success && match == base && base > 0) {
-          // This may acknowledge a snapshot that was just installed.
+          // This reply may acknowledge a snapshot that was just installed.
           checkImage(host, group, base, view.status().base().term());
           checkSnapshotOf(host, group, view.status().base());
         }
@@ -447,7 +453,10 @@ public final class InvariantChecker implements RunObserver {
     }
   }
 
-  /** If the log's base is ahead of the state machine, its snapshot must be durable (H33, H42). */
+  /**
+   * Checks that the snapshot at the start of the log is durable if the state machine has not
+   * reached it yet (H33 and H42 in docs/internals/hazards.md).
+   */
   private void checkSnapshotOf(Host host, int group, SnapshotMeta base) {
     StateMachine machine = host.stateMachine(group);
     if (machine == null || machine.applied().index() >= base.index() || host.isDamaged()) {
@@ -500,7 +509,7 @@ public final class InvariantChecker implements RunObserver {
     for (int node : voters) {
       Host host = world.host(node);
       if (host.isDamaged() || replica(node, group).deleted) {
-        holders++; // it may have had the entry before the damage or the deletion
+        holders++; // the node may have had the entry before the damage or deletion
         continue;
       }
       try (DurableImage image = new DurableImage(host, plan.wal())) {
@@ -535,8 +544,8 @@ public final class InvariantChecker implements RunObserver {
   }
 
   /**
-   * An upper bound for the group's clock: the second-highest wall clock plus a tolerance. Advancing
-   * the group's clock takes a quorum, which has at least two nodes.
+   * Returns an upper bound for the group's clock: the second-highest wall clock plus a tolerance.
+   * Advancing the group's clock takes a quorum, which has at least two nodes.
    */
   private long latestMillis(int group) {
     long[] latest =

@@ -20,57 +20,69 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the commands of all groups have done to the sharded keys, in the order in which they were
- * first applied. Expiry is not in it.
+ * The changes that all simulated groups have made to the sharded keys, in the order in which they
+ * were first applied. Reads, listings and watches are checked against this history. Expirations are
+ * not recorded.
  */
 public final class KeyHistory {
   /**
-   * @param number counts the changes of all keys, from 1
-   * @param event its revision is the index in the group's log
+   * A change of one key.
+   *
+   * @param number the position among the changes of all keys, starting at 1
+   * @param event the watch event, whose revision is the index in the group's log
    */
   public record Change(long number, int group, Event event) {
     public long index() {
       return event.getKv().getModRevision();
     }
 
-    /** Null after a delete. */
+    /** Returns the new value, or null for a delete. */
     public @Nullable ByteString value() {
       return event.getType() == Event.EventType.DELETE ? null : event.getKv().getValue();
     }
   }
 
-  /** Identifies a command. The group is no part of it, because sessions move with their slot. */
+  /**
+   * Identifies a command by slot, client id and sequence number. The group is not included, because
+   * deduplication state migrates with its slot.
+   */
   record Caller(int slot, long high, long low, long seq) {}
 
   record Effect(int group, long index, Command command, CommandResult result) {}
 
-  /** Keys with this prefix do not expire, and no two puts give one of them the same value. */
+  /**
+   * The prefix of the keys whose changes are recorded. These keys do not expire, and no two puts
+   * write the same value to one key.
+   */
   public static final ByteString CHECKED = ByteString.copyFromUtf8("key-");
 
-  /** Each counter with this prefix is added to by one request only. */
+  /** The prefix of counters that are each incremented by only one request. */
   public static final ByteString COUNTED_ONCE = ByteString.copyFromUtf8("once-");
 
   final Map<Caller, Effect> effects = new HashMap<>();
   private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
 
-  /** Changes of transactions that have taken effect, and that still wait in their locks. */
+  /**
+   * The writes of committed transactions that are still stored in their locks and not yet applied,
+   * by key.
+   */
   private final Map<ByteString, Change> unresolved = new HashMap<>();
 
   private final Set<String> puts = new HashSet<>();
   private final Set<ByteString> counted = new HashSet<>();
   private long count;
 
-  /** The number of the newest change. */
+  /** Returns the number of the newest change. */
   public long count() {
     return count;
   }
 
-  /** The changes of each key with the prefix {@link #CHECKED}, oldest first. */
+  /** Returns the changes of each key with the prefix {@link #CHECKED}, oldest first. */
   public SortedMap<ByteString, List<Change>> byKey() {
     return Collections.unmodifiableSortedMap(byKey);
   }
 
-  /** Whether a counter with the prefix {@link #COUNTED_ONCE} has been added to. */
+  /** Returns whether a counter with the prefix {@link #COUNTED_ONCE} has been incremented. */
   public boolean isCounted(ByteString key) {
     return counted.contains(key);
   }
@@ -92,7 +104,10 @@ public final class KeyHistory {
     byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(new Change(number, group, event));
   }
 
-  /** A change counts for lists from now on. Watchers see it when it is {@linkplain #add added}. */
+  /**
+   * Records a write whose transaction has committed. Reads and listings must reflect the write
+   * immediately, whereas watchers see it only once it is {@linkplain #add applied}.
+   */
   void decided(Event event) {
     ByteString key = event.getKv().getKey();
     if (key.startsWith(CHECKED)) {
@@ -102,10 +117,10 @@ public final class KeyHistory {
   }
 
   /**
-   * Checks a list of all keys with the prefix {@link #CHECKED}: each key is in it, or is not, as it
-   * was at some moment since the list began.
+   * Checks a listing of all keys with the prefix {@link #CHECKED}. Each key's value or absence must
+   * match the key's state at some moment since the listing began.
    *
-   * @param since the {@link #count} when it began
+   * @param since the {@link #count} when the listing began
    */
   public void checkList(Map<ByteString, ByteString> listed, long since) {
     if (!byKey.keySet().containsAll(listed.keySet())) {
@@ -118,7 +133,10 @@ public final class KeyHistory {
     }
   }
 
-  /** Checks a read in the same way. Keys without the prefix {@link #CHECKED} pass. */
+  /**
+   * Checks that the key had the value at some moment since the read began. Keys without the prefix
+   * {@link #CHECKED} are ignored.
+   */
   public void checkRead(ByteString key, @Nullable ByteString value, long since) {
     if (key.startsWith(CHECKED) && !hasHad(key, value, since)) {
       throw new Violation(
@@ -128,7 +146,9 @@ public final class KeyHistory {
   }
 
   /**
-   * @param since the {@link #count} at the oldest instant that the read may show
+   * Checks a read with bounded staleness.
+   *
+   * @param since the {@link #count} at the oldest instant that the read may reflect
    */
   public void checkStaleRead(ByteString key, @Nullable ByteString value, long since) {
     if (!hasHad(key, value, since)) {
@@ -136,7 +156,10 @@ public final class KeyHistory {
     }
   }
 
-  /** Checks that the keys have had their values together, at some moment since the read began. */
+  /**
+   * Checks that the keys had all the given values simultaneously, at some moment since the read
+   * began.
+   */
   public void checkSnapshot(List<ByteString> keys, List<@Nullable ByteString> values, long since) {
     for (int i = 0; i < keys.size(); i++) {
       checkRead(keys.get(i), values.get(i), since);

@@ -30,8 +30,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks commands of the sharded store. In a slot, each (client, seq) belongs to one command, which
- * takes effect at most once and always gets the same answer, in whichever group the slot is.
+ * Checks the commands and queries of one simulated group of the sharded store. Within a slot, each
+ * pair of client id and sequence number identifies one command, which takes effect at most once and
+ * always gets the same response, even after a move (slot migration) to another group.
  */
 public final class KvCommandChecker implements CommandChecker {
   private final int group;
@@ -77,7 +78,9 @@ public final class KvCommandChecker implements CommandChecker {
     }
   }
 
-  /** An eviction must keep the rules of every delete. */
+  /**
+   * Checks that a quota evicted only eligible keys, and applies the checks for a delete to each.
+   */
   private void checkEviction(long index, Evict evict, QuotaResult result) {
     for (int i = 0; i < result.getDeletesCount(); i++) {
       ByteString key = evict.getVictims(i).getKey();
@@ -170,9 +173,9 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   /**
-   * Checks a command against earlier ones of its number in the slot's session.
+   * Checks a command against earlier commands with the same slot, client id and sequence number.
    *
-   * @return whether it was executed now
+   * @return whether this is the command's first execution
    */
   private boolean isFirstEffect(long index, int slot, Command command, CommandResult result) {
     owners.answered(group, index, slot, result.getStatus());
@@ -226,7 +229,10 @@ public final class KvCommandChecker implements CommandChecker {
     }
   }
 
-  /** Changes at log indexes [from, next) to keys with the prefix. The keys must have no TTL. */
+  /**
+   * Returns the changes at log indexes [from, next) to keys with the prefix. The keys must have no
+   * TTL.
+   */
   public List<Event> changes(ByteString prefix, long from, long next) {
     return changes.stream()
         .filter(change -> change.getKv().getModRevision() >= from)
@@ -235,12 +241,12 @@ public final class KvCommandChecker implements CommandChecker {
         .toList();
   }
 
-  /** The time of the newest entry. */
+  /** Returns the timestamp of the newest entry. */
   public long clockMillis() {
     return clockMillis;
   }
 
-  /** The log index of the newest change; 0 = none. */
+  /** Returns the log index of the newest change, or 0 if there is none. */
   public long lastChange() {
     return changes.isEmpty() ? 0 : changes.getLast().getKv().getModRevision();
   }
@@ -274,11 +280,15 @@ public final class KvCommandChecker implements CommandChecker {
     }
   }
 
-  /** An expired key is absent, even before it is swept (H57). */
+  /**
+   * Checks a read of one key. An expired key must be absent even before it is physically deleted
+   * (H57 in docs/internals/hazards.md).
+   */
   private void checkGet(int node, long index, ByteString key, QueryResult answer) {
     int slot = Slots.of(key.toByteArray());
     owners.answered(group, index, slot, answer.getStatus());
-    // The checked keys also get stale reads, whose time binds nobody.
+    // Keys with this prefix also get stale reads, whose timestamps do not constrain the slot's next
+    // owner.
     if (!key.startsWith(KeyHistory.CHECKED) && owners.at(group, index).slots().get(slot)) {
       owners.used(slot, answer.getClockMillis());
     }

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.function.IntToLongFunction;
 
 /**
- * Checks a leader's heartbeat rounds against the messages on the network. A read may be answered
- * only after a quorum has acknowledged a round sent after the read arrived (H2, H3). A lease starts
- * when its round is sent (H4).
+ * Checks a leader's heartbeat rounds against the messages on the network. A read may be served only
+ * after a quorum has acknowledged a round sent after the read arrived, and a read lease starts when
+ * its round is sent (H2 to H4 in docs/internals/hazards.md).
  *
  * <p>To avoid false positives, all replies that reach the node count, even those that the leader
  * must ignore.
@@ -50,17 +50,17 @@ final class LeaderRounds {
     }
   }
 
-  /** The last round of a term; 0 before the first. */
+  /** Returns the last round sent in the term, or 0 if there is none. */
   long lastOf(long inTerm) {
     return inTerm == term ? last : 0;
   }
 
-  /** Checks a linearizable read that is answered without a lease. */
+  /** Checks a linearizable read that is served without a lease. */
   void checkRead(ReadArrival arrival, int self, CoreStatus status) {
     if (arrival.term() != term
         || arrival.term() != status.term()
         || arrival.membershipIndex() != status.membershipIndex()) {
-      return; // the leader or the quorum has changed since
+      return; // the leader or the quorum has changed since the read arrived
     }
     long confirmed =
         quorumValue(
@@ -94,7 +94,7 @@ final class LeaderRounds {
     return sentNanos.getOrDefault(round, Long.MIN_VALUE / 2);
   }
 
-  /** The value that a quorum of the replica's membership has reached. */
+  /** Returns the highest value that a quorum of the replica's membership has reached. */
   private static long quorumValue(CoreStatus status, IntToLongFunction valueOfNode) {
     long value = quorumValue(status.membership().voters(), valueOfNode);
     return status.membership().isJoint()

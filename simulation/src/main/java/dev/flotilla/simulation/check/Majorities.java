@@ -3,17 +3,26 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.raft.core.Membership;
 import java.util.Set;
 
-/** Computes quorums independently of the core, so that the checks do not share its bugs. */
+/**
+ * Computes quorums independently of the Raft implementation, so that the simulator's checks do not
+ * share its bugs.
+ */
 final class Majorities {
   private Majorities() {}
 
-  /** Whether the nodes are a majority of the voters; of both sets, if the membership is joint. */
+  /**
+   * Returns whether the nodes are a majority of the voters, or of both voter sets during joint
+   * consensus.
+   */
   static boolean isQuorum(Membership membership, Set<Integer> nodes) {
     return isMajority(membership.voters(), nodes)
         && (!membership.isJoint() || isMajority(membership.outgoingVoters(), nodes));
   }
 
-  /** Before any replica is registered, an election needs the votes of all members. */
+  /**
+   * Returns whether the votes elect a leader. While a group is bootstrapping and has not yet
+   * recorded its replicas' identities, an election must be unanimous.
+   */
   static boolean winsElection(Membership membership, Set<Integer> votes) {
     return membership.isInitialised()
         ? isQuorum(membership, votes)

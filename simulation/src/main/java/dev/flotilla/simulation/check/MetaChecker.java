@@ -29,8 +29,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds the cluster's state from the log of {@code meta}, and checks each change of it: a move
- * is decided once, a slot is in one move at most, and only a committed move changes the table.
+ * Rebuilds the cluster state from the log of the metadata group, and checks each state change. A
+ * move (slot migration) is committed or aborted exactly once, a slot is in at most one move, and
+ * only a committed move changes the slot table.
  */
 public final class MetaChecker implements CommandChecker {
   private final Marks marks;
@@ -46,17 +47,20 @@ public final class MetaChecker implements CommandChecker {
     this.marks = marks;
   }
 
-  /** As of the newest entry that some replica has applied; null before the cluster is founded. */
+  /**
+   * Returns the state as of the newest entry that any replica has applied, or null before the
+   * cluster has bootstrapped.
+   */
   public @Nullable ClusterState state() {
     return state;
   }
 
-  /** Adds a check of each change, which gets the states before and after it. */
+  /** Registers a check that receives the states before and after each change. */
   public void onChange(BiConsumer<ClusterState, ClusterState> check) {
     checks.add(check);
   }
 
-  /** Null when no move has this id. */
+  /** Returns the move with this id, or null if there is none. */
   public @Nullable Move move(long id) {
     return moves.get(id);
   }
@@ -70,7 +74,7 @@ public final class MetaChecker implements CommandChecker {
   public void applied(CommittedEntry entry, List<byte[]> results) {
     for (int i = 0; i < results.size(); i++) {
       CommandResult result = parse(CommandResult.parser(), results.get(i));
-      // The answer to a retry has the revision of the first attempt.
+      // Skip retries, whose responses carry the revision of the first attempt.
       if (result.getTxn().getSucceeded()
           && (state == null || result.getRevision() > state.revision())) {
         write(parse(Command.parser(), entry.commands().get(i)), result.getRevision());

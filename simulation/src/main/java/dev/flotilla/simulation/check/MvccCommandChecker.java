@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks against a model that the MVCC store executes each command once, in log order. It compares
- * results, revisions and expired leases.
+ * Checks against a reference model that the etcd-compatible MVCC store executes each command once,
+ * in log order. Results, revisions and lease expirations are compared.
  */
 public final class MvccCommandChecker implements CommandChecker {
   private record CommandId(long high, long low, long seq) {}
@@ -33,7 +33,7 @@ public final class MvccCommandChecker implements CommandChecker {
     this.marks = marks;
   }
 
-  /** The store as of the newest entry that some replica has applied. */
+  /** Returns the model as of the newest entry that any replica has applied. */
   public MvccModel model() {
     return model;
   }
@@ -92,7 +92,10 @@ public final class MvccCommandChecker implements CommandChecker {
     }
   }
 
-  /** The model takes the id that the store has chosen, and refuses it if it is in use. */
+  /**
+   * Copies a lease id that the store generated into the grant command, so that the model uses the
+   * same id, or rejects the id if it is already in use.
+   */
   private static Command withLeaseId(Command command, CommandResult result) {
     return command.hasGrantLease() && command.getGrantLease().getId() == 0
         ? command.toBuilder()

@@ -10,42 +10,51 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * What was really wrong with each node, and when. The checks of health and the planner judge by
- * this record of the simulator, never by the nodes' reports.
+ * Periodically samples the true condition of each simulated node. The checks of failure detection
+ * and replica placement rely on this ground truth, never on the nodes' health reports. Those
+ * reports go to the driver, the control loop on the metadata group's leader.
  */
 public final class NodeConditions {
   static final long SAMPLE_NANOS = 50_000_000L;
 
-  /** After this time the driver knows a fact about a node whose reports have been punctual. */
+  /**
+   * The time within which the driver must detect a condition of a node whose reports have arrived
+   * on time.
+   */
   private static final long NOTICE_NANOS = 1_600_000_000L;
 
-  /** Irregular reports make failure detection more patient. */
+  /** The detection time after irregular reports, which make the failure detector wait longer. */
   private static final long SLOW_NOTICE_NANOS = 7_000_000_000L;
 
-  /** A node whose syncs take this long may miss its leaders' heartbeats. */
+  /** The fsync latency at which a node may miss its leaders' heartbeats. */
   private static final long SILENCING_SYNC_NANOS = 200_000_000L;
 
-  /** Some conditions are certain, and others include everything that may have that effect. */
+  /**
+   * A condition of a node. The {@code MAYBE_} conditions are over-approximations that hold during
+   * any fault that could have the effect.
+   */
   enum NodeCondition {
-    /** No process has run since the last sample. */
+    /** The node's process has not run since the last sample. */
     DOWN,
-    /** Down, or up for less than the minimum. */
+    /**
+     * The node is down, or has not reached the minimum uptime for receiving replicas and leaders.
+     */
     NOT_READY,
     DISK_OVER_LIMIT,
-    /** Other nodes may not hear it. */
+    /** Other nodes may not receive the node's messages. */
     MAYBE_UNHEARD,
-    /** It may be worse off than the other nodes. */
+    /** The node may perform worse than the other nodes. */
     MAYBE_SICK,
-    /** Its reports may be late or missing. */
+    /** The node's health reports may be late or missing. */
     MAYBE_UNREPORTED,
-    /** A driver on it would not run. */
+    /** A driver on this node would make no progress. */
     STALLED
   }
 
   private final World world;
   private final LinkConditions normalLinks;
 
-  /** For each sample and condition, one bit per node. */
+  /** The samples, oldest first. Each has one bit mask of nodes per condition. */
   private final List<long[]> samples = new ArrayList<>();
 
   private final Map<Integer, Integer> startCounts = new TreeMap<>();
@@ -55,7 +64,7 @@ public final class NodeConditions {
     this.normalLinks = normalLinks;
   }
 
-  /** Must be called at the start of the run. */
+  /** Starts sampling. Must be called at the start of the run. */
   public void start(Runnable afterEachSample) {
     long[] sample = new long[NodeCondition.values().length];
     long fastestSync =
@@ -135,7 +144,10 @@ public final class NodeConditions {
     return Math.clamp(nanos / SAMPLE_NANOS, 0, samples.size() - 1);
   }
 
-  /** Whether the condition had lasted so long by then that every driver must have known it. */
+  /**
+   * Returns whether, at the given time, the condition had lasted long enough that any driver must
+   * have detected it.
+   */
   boolean isKnown(int node, NodeCondition condition, long atNanos) {
     int last = sampleAt(atNanos);
     int before = last;
@@ -150,8 +162,8 @@ public final class NodeConditions {
   }
 
   /**
-   * For how long a condition held in a span before an instant. Time in which a driver may have
-   * stalled is added to the span.
+   * Returns how long a condition held within the time span that ends at {@code atNanos}. The span
+   * is extended by any time in which a driver may have stalled.
    */
   long durationBefore(int node, NodeCondition condition, long atNanos, long spanNanos) {
     long heldNanos = 0;
@@ -163,7 +175,7 @@ public final class NodeConditions {
     return heldNanos;
   }
 
-  /** Whether it may have held for the wait after which a node is dead, and not long ago. */
+  /** Returns whether the condition recently held long enough for the node to be declared dead. */
   boolean lastedUntilDead(int node, NodeCondition condition, long atNanos) {
     long waitNanos = PlacementLimits.DEAD_AFTER.toNanos();
     return durationBefore(node, condition, atNanos, waitNanos + SLOW_NOTICE_NANOS) >= waitNanos;

@@ -13,13 +13,19 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Works out what the operations of one group do to each of their keys, taken together. */
+/**
+ * Computes the net effect on each key of a transaction's {@code Part}, the operations that one
+ * group executes.
+ */
 final class PartWrites {
   private PartWrites() {}
 
   /**
-   * @param existed before the transaction
-   * @param change what watchers must see, without its revision; null if the value stays
+   * The net effect on one key.
+   *
+   * @param existed whether the key existed before the transaction
+   * @param change the event that watchers must see, without its revision, or null if the value is
+   *     unchanged
    */
   record KeyEffect(ByteString key, boolean existed, @Nullable Event change) {
     int slot() {
@@ -28,7 +34,9 @@ final class PartWrites {
   }
 
   /**
-   * @param results one for each operation of the part
+   * Returns the effect on each key that the operations access.
+   *
+   * @param results the result of each operation
    */
   static List<KeyEffect> of(Part part, List<CommandResult> results) {
     Map<ByteString, KeyEffect> effects = new LinkedHashMap<>();
@@ -48,7 +56,10 @@ final class PartWrites {
     return List.copyOf(effects.values());
   }
 
-  /** What one operation that has succeeded shows to watchers, without its revision. */
+  /**
+   * Returns the watch event of a successful operation, without its revision, or null if there is
+   * none.
+   */
   static @Nullable Event change(ByteString key, Command op, CommandResult result) {
     KeyValue.Builder kv = KeyValue.newBuilder().setKey(key);
     Event.Builder event = Event.newBuilder();
@@ -62,7 +73,7 @@ final class PartWrites {
     };
   }
 
-  /** The change as an entry at this index of a log makes it. */
+  /** Returns the event with the given log index as its revision. */
   static Event at(long index, Event change) {
     return change.toBuilder().setKv(change.getKv().toBuilder().setModRevision(index)).build();
   }

@@ -10,7 +10,10 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The settings of health and the planner in a run: minutes are seconds here. */
+/**
+ * The simulator's settings for failure detection and for the placement of replicas and leaders.
+ * Timeouts that are minutes in production are scaled down to seconds.
+ */
 public final class PlacementLimits {
   public static final Duration DEAD_AFTER = Duration.ofSeconds(2);
   public static final Duration DEGRADED_AFTER = Duration.ofSeconds(2);
@@ -42,7 +45,10 @@ public final class PlacementLimits {
 
   private PlacementLimits() {}
 
-  /** With the zones as sites, if they are. */
+  /**
+   * Returns the placement settings, in which a multi-site topology's zones are listed as sites
+   * (data centers).
+   */
   public static PlacementSettings placement(Topology topology) {
     return topology.hasSites()
         ? PLACEMENT.with(
@@ -53,7 +59,7 @@ public final class PlacementLimits {
         : PLACEMENT;
   }
 
-  /** A setting as {@code meta} has it, which an operator may have changed. */
+  /** Returns a setting's current value in the cluster state, which an operator may have changed. */
   public static String setting(ClusterState state, String key) {
     return Objects.requireNonNull(PlacementSettings.of(state.placement()).all().get(key));
   }

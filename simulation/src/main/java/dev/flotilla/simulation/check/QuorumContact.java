@@ -8,9 +8,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Checks that a leader steps down when no quorum has answered it for twice the maximum election
- * timeout (H16). Right after a pause or a stalled disk its contact times are outdated, so only
- * several consecutive passes count as a violation.
+ * Checks that a leader steps down when no quorum has responded for twice the maximum election
+ * timeout (Raft's CheckQuorum; H16 in docs/internals/hazards.md). A leader's contact times are
+ * outdated right after a pause or a disk stall, so a violation must persist for several consecutive
+ * event-loop iterations.
  */
 final class QuorumContact {
   private static final int PASSES = 4;
@@ -36,7 +37,7 @@ final class QuorumContact {
     }
   }
 
-  /** The nodes that answered recently, and the leader itself. */
+  /** Returns the nodes that have responded recently, including the leader itself. */
   private Set<Integer> heard(CoreStatus status) {
     Set<Integer> heard = new TreeSet<>();
     heard.add(status.leader());

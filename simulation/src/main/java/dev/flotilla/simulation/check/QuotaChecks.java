@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** The rules of quotas. */
+/**
+ * Checks the invariants of storage quotas in a simulation. A quota limits the bytes stored under a
+ * key prefix, and either evicts keys or rejects writes when it is exceeded.
+ */
 public final class QuotaChecks {
   /** The prefix of the only quota that may evict any of its keys. */
   public static final String CACHE = "cache/";
@@ -36,7 +39,10 @@ public final class QuotaChecks {
 
   private QuotaChecks() {}
 
-  /** Any state machine may be passed. Returns whether it has a quota. */
+  /**
+   * Checks the quotas' usage counters against a full scan, and returns whether there are any
+   * quotas. Accepts a state machine of any type.
+   */
   static boolean requireRightCounts(StateMachine machine, String where) {
     StateMachine real =
         machine instanceof CheckedStateMachine checked ? checked.machine() : machine;
@@ -54,7 +60,10 @@ public final class QuotaChecks {
     return Protobufs.parse(QuotaResult.parser(), machine.queryOwn(GET_USE, 0)).getUsesList();
   }
 
-  /** Of a cluster at rest: every group has counted every quota, and each quota does its work. */
+  /**
+   * Checks, in an idle cluster, that every group has computed the usage of every quota, and that
+   * each exceeded quota has evicted keys or rejects writes.
+   */
   public static void requireEnforced(List<Quota> quotas, Collection<StateMachine> groups) {
     List<List<QuotaUse>> uses = requireCounted(quotas, groups, "at the end");
     for (int i = 0; i < quotas.size(); i++) {
@@ -76,7 +85,10 @@ public final class QuotaChecks {
     }
   }
 
-  /** Gives restored groups their quotas as the keeper would, and checks what they count. */
+  /**
+   * Installs the quotas in restored groups, as the control plane would, and checks the usage that
+   * the groups compute.
+   */
   public static void requireCountedAfterRestore(
       List<Quota> quotas, long revision, Collection<StateMachine> groups) {
     SetQuotas.Builder rules = SetQuotas.newBuilder().setRevision(revision);

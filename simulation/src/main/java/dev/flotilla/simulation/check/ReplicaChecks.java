@@ -6,7 +6,11 @@ import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 
-/** The checks of one node's replica of a group, across restarts. */
+/**
+ * The simulator's checkers for one node's replica of a group, which persist across the node's
+ * restarts. A replica's identity is its incarnation, a random id that changes when its data is
+ * lost.
+ */
 final class ReplicaChecks {
   final DurabilityChecker durability;
   final QuorumContact contact;
@@ -16,7 +20,7 @@ final class ReplicaChecks {
   /** The last index that the replica has sent as leader since its last start. */
   long sentUpTo;
 
-  /** Whether the replica was open when it was last looked at. */
+  /** Whether the replica was open at the last check. */
   boolean open;
 
   /** Whether the node has ever deleted a replica of this group. */
@@ -24,7 +28,7 @@ final class ReplicaChecks {
 
   private final String name;
 
-  /** The replica's last seen incarnation; 0 if it was not a member. */
+  /** The replica's last seen incarnation, or 0 if the replica was not a member. */
   private long memberIncarnation;
 
   ReplicaChecks(String name, RaftOptions options, Marks marks) {
@@ -40,13 +44,19 @@ final class ReplicaChecks {
     memberIncarnation = member ? status.incarnation() : 0;
   }
 
-  /** The replica is being deleted, so the node's next one of this group has another identity. */
+  /**
+   * Records that the replica is being deleted, so the node's next replica of this group will have a
+   * different incarnation.
+   */
   void closed() {
     open = false;
     memberIncarnation = 0;
   }
 
-  /** Checks that an undamaged member keeps its identity across a restart (H50). */
+  /**
+   * Checks that an undamaged member keeps its incarnation across a restart (H50 in
+   * docs/internals/hazards.md).
+   */
   void checkIdentity(CoreStatus status) {
     if (memberIncarnation != 0 && memberIncarnation != status.incarnation()) {
       throw new Violation(

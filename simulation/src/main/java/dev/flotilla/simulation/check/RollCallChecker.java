@@ -19,9 +19,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Checks that a node tells a roll call all that it has told anybody else. */
+/**
+ * Checks the nodes' replies to roll calls, the ReadIndex-style quorum checks by which a balancer
+ * confirms the leader before serving cached reads. A reply must reflect every term that the node
+ * has voted in, and every commit that a leader has already made visible.
+ */
 final class RollCallChecker {
-  /** The highest index that has left a leader, in a message or by being applied, and its term. */
+  /**
+   * The highest commit index that a leader has made visible, by sending or applying it, and that
+   * leader's term.
+   */
   private record Told(long index, long term) {}
 
   private static final Told NOTHING = new Told(0, 0);
@@ -33,7 +40,10 @@ final class RollCallChecker {
     this.world = world;
   }
 
-  /** It is called inside the loop's pass. */
+  /**
+   * Records and checks an outgoing Raft message. Called in the middle of the node's event-loop
+   * iteration.
+   */
   void sending(Host host, RaftMessage message) {
     committed(message.getGroup(), message.getAppendEntries().getCommitIndex(), message.getTerm());
     committed(message.getGroup(), message.getHeartbeat().getCommitIndex(), message.getTerm());
@@ -75,7 +85,7 @@ final class RollCallChecker {
     }
   }
 
-  /** Returns the check of its answer. */
+  /** Records the arrival of a roll call, and returns a callback that checks the reply. */
   Consumer<Reply> arrives(Host host, int group) {
     Told before = told.getOrDefault(group, NOTHING);
     return reply -> {

@@ -22,17 +22,23 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks the rules for sites: no change gives a site a majority, and leaders are in the first site
- * that can lead. It judges by the leaders' own logs and the real faults, not by the planner's view.
+ * Checks the placement rules of a cluster that spans several sites (data centers), which are
+ * numbered in order of preference. No change may give one site a majority of a group's voters, and
+ * leaders must move to the most preferred site that can lead. The checks use the leaders' own
+ * membership and the injected faults, not the view of the driver (the control loop on the metadata
+ * group's leader).
  */
 public final class SiteChecker {
-  /** Enough for an election, a new driver, the wait for a node that is back, and two transfers. */
+  /**
+   * The time limit for a leader to reach the preferred site. Allows for an election, a new driver,
+   * the minimum uptime of a returning node, and two leadership transfers.
+   */
   private static final long PATIENCE_NANOS = 10_000_000_000L;
 
-  /** After this time without faults, the driver takes every node that runs for steady. */
+  /** The time without faults after which the driver considers every running node stable. */
   private static final long STEADY_NANOS = 7_000_000_000L;
 
-  /** An answer may still have been on its way, and clocks drift. */
+  /** Allows for a response still in flight, and for clock drift. */
   private static final long TOLERANCE_NANOS = 400_000_000L;
 
   private record Voters(Set<Integer> nodes, long index, long sinceNanos) {}
@@ -42,11 +48,14 @@ public final class SiteChecker {
   private final MetaChecker meta;
   private final SiteWeather weather;
 
-  // Both by group.
+  // Both maps are keyed by group.
   private final Map<Integer, Voters> voters = new TreeMap<>();
   private final Map<Integer, Long> lastLedWellNanos = new TreeMap<>();
 
-  /** By node: the last instant at which it was out of reach, and {@code meta} said so. */
+  /**
+   * The last time at which each node was both unreachable and recorded as unresponsive in the
+   * metadata group.
+   */
   private final Map<Integer, Long> lastSilentNanos = new TreeMap<>();
 
   public SiteChecker(World world, MetaChecker meta) {
@@ -56,7 +65,7 @@ public final class SiteChecker {
     this.weather = new SiteWeather(world);
   }
 
-  /** Is called regularly. */
+  /** Checks the current voters and leaders. Must be called periodically. */
   public void sample() {
     weather.sample();
     world.groups().forEach(this::checkVoters);
@@ -139,7 +148,9 @@ public final class SiteChecker {
     return 2 * nodes.stream().filter(weather::isReachable).count() > nodes.size();
   }
 
-  /** Of the voters that may lead; 0 = there is none. */
+  /**
+   * Returns the most preferred site with a voter that is eligible to lead, or 0 if there is none.
+   */
   private int bestSite(ClusterState state, int group) {
     return votersOf(group).stream()
         .filter(node -> weather.isReachable(node) && !HealthChecker.isDegraded(state, node))
@@ -150,7 +161,7 @@ public final class SiteChecker {
         .orElse(0);
   }
 
-  /** Checks the new groups and the transfers that {@code meta} records. */
+  /** Checks the new groups and leadership transfers in a change of the cluster state. */
   public void changed(ClusterState before, ClusterState after) {
     for (GroupSpec spec : after.specs().values()) {
       GroupSpec was = before.specs().get(spec.getId());
@@ -192,9 +203,10 @@ public final class SiteChecker {
   }
 
   /**
-   * What a single step could still improve; empty at the end of a run.
+   * Describes what a single replica relocation or leadership transfer could still improve. The list
+   * must be empty at the end of a run.
    *
-   * @param live the nodes that run and belong to the cluster
+   * @param live the running nodes that belong to the cluster
    */
   public List<String> flaws(List<Integer> live) {
     List<String> flaws = new ArrayList<>();
@@ -230,7 +242,10 @@ public final class SiteChecker {
         .count();
   }
 
-  /** Whether it could end a majority, or be the missing voter in one of the first two sites. */
+  /**
+   * Returns whether making the node a voter could end one site's majority, or give one of the two
+   * most preferred sites its first voter.
+   */
   private boolean votesBetter(int node, Set<Integer> nodes) {
     int site = topology.site(node);
     int half = nodes.size() / 2;

@@ -5,11 +5,13 @@ import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Follows which site is away, and for how long nothing else has been wrong. */
+/**
+ * Tracks which site (data center) of a simulated cluster is unavailable, and for how long there has
+ * been no other fault.
+ */
 final class SiteWeather {
   private final World world;
 
-  /** 0 = none. */
   private int away;
 
   private long calmSinceNanos;
@@ -19,7 +21,7 @@ final class SiteWeather {
     this.world = world;
   }
 
-  /** Is called regularly. */
+  /** Updates the state from the current hosts and network. Must be called periodically. */
   void sample() {
     int before = away;
     int startsBefore = starts;
@@ -34,12 +36,15 @@ final class SiteWeather {
     }
   }
 
-  /** The site that is cut off or destroyed; 0 = none. */
+  /** Returns the site that is partitioned or destroyed, or 0 if there is none. */
   int away() {
     return away;
   }
 
-  /** Since this instant the same site has been away, or none, and all else has been well. */
+  /**
+   * Returns the time since which the unavailable site, if any, has not changed and all other sites
+   * have been healthy.
+   */
   long calmSinceNanos() {
     return calmSinceNanos;
   }

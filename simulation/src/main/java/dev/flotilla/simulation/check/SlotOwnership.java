@@ -19,21 +19,27 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Which group serves which slots at each index of its log, derived from the steps that the groups
- * have applied. Checks that one group at most serves a slot, that only the decision in {@code meta}
- * ends a freeze or a seal, and that a slot's revision and time never go back when it moves.
+ * Tracks which slots each simulated group serves at each index of its log, based on the applied
+ * steps of moves (slot migrations). In a move, the source freezes the slots, the target seals its
+ * completed copy, and the metadata group decides whether to commit or abort. Checks that at most
+ * one group serves a slot, that only that decision ends a freeze or a seal, and that a slot's
+ * revision and clock never decrease when it moves.
  */
 public final class SlotOwnership {
-  /** What a group serves from some index on. Nobody changes the set. */
+  /**
+   * The slots that a group serves from some log index on, and the version (epoch) of that
+   * assignment. The set must not be modified.
+   */
   record Served(BitSet slots, long epoch) {}
 
   private static final class Group {
     final NavigableMap<Long, Served> byIndex = new TreeMap<>();
 
-    /** Slots that the group has given away at some time. */
+    /** The slots that have ever migrated away from the group. */
     final BitSet former = new BitSet();
 
-    // The newest moves that the group has taken part in, and those that it has ended.
+    // The ids of the newest moves that the group has taken part in, and of the newest that it has
+    // finished.
     long outgoing;
     long incoming;
     long endedOutgoing;
@@ -52,7 +58,7 @@ public final class SlotOwnership {
   private final Set<Long> sealed = new TreeSet<>();
   private final Map<Integer, Long> revisions = new HashMap<>();
 
-  /** By slot: the latest time of its group at which a client used it. */
+  /** The latest time, by the owning group's clock, at which a client accessed each slot. */
   private final Map<Integer, Long> usedAtMillis = new HashMap<>();
 
   private long activations;
@@ -62,18 +68,21 @@ public final class SlotOwnership {
     this.meta = meta;
   }
 
-  /** The number of moves whose target has begun to serve. */
+  /** Returns the number of moves whose target has begun to serve the slots. */
   public long activations() {
     return activations;
   }
 
-  /** How often any group's served slots have changed. */
+  /** Returns how often the slots served by any group have changed. */
   public int changes() {
     return groups.values().stream().mapToInt(group -> group.byIndex.size()).sum();
   }
 
   /**
-   * @param since the {@link #changes} when the read began
+   * Checks that a cached record belongs to the group that serves its slot, unless ownership changed
+   * during the read.
+   *
+   * @param since the value of {@link #changes} when the read began
    */
   public void readFromCache(int group, int slot, int since) {
     if (changes() == since && !at(group, Long.MAX_VALUE).slots().get(slot)) {
@@ -98,7 +107,7 @@ public final class SlotOwnership {
     }
   }
 
-  /** Checks that a group has carried out a request if it serves the slot, and otherwise not. */
+  /** Checks that a group has executed a request if and only if it serves the slot. */
   void answered(int group, long index, int slot, Status status) {
     boolean refused = status == Status.STATUS_WRONG_SHARD || status == Status.STATUS_SLOT_MOVING;
     marks.hitIf(status == Status.STATUS_SLOT_MOVING, Mark.SLOT_MOVING_ANSWERED);
@@ -210,7 +219,7 @@ public final class SlotOwnership {
     });
   }
 
-  /** From this index on, the group serves these slots too. */
+  /** Records that the group also serves these slots from the given log index on. */
   private void serve(int id, long index, BitSet slots, long epoch) {
     groups.forEach((other, group) -> {
       if (other != id && group.at(Long.MAX_VALUE).slots().intersects(slots)) {

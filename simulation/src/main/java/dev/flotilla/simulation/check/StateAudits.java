@@ -12,11 +12,18 @@ import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import java.util.List;
 
-/** Looks at all records of a group of the sharded store. */
+/**
+ * Consistency checks that scan all records of a simulated group of the sharded store. An intent is
+ * a large transaction's stored lock and pending write, and a part is a sub-record of a key, such as
+ * a page of a collection's B+tree.
+ */
 public final class StateAudits {
   private StateAudits() {}
 
-  /** Compares the databases' key counters with a scan. Any state machine may be passed. */
+  /**
+   * Compares the key counters of the Redis databases with a full scan. Accepts a state machine of
+   * any type.
+   */
   static void requireRightCounters(StateMachine machine, String where) {
     List<String> wrong =
         machine instanceof KvStateMachine kv ? kv.wrongDatabaseCounts() : List.of();
@@ -25,7 +32,7 @@ public final class StateAudits {
     }
   }
 
-  /** No lock, header of intents or decision may be stored. */
+  /** Checks that no lock, intent or commit decision of any transaction is still stored. */
   public static void requireNothingLeft(StateMachine machine, String rule) {
     Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
     QueryResult left =
@@ -37,8 +44,8 @@ public final class StateAudits {
   }
 
   /**
-   * Each part must belong to a key or an intent, or be due for the sweep, and the indexes must be
-   * complete.
+   * Checks that each part belongs to a key or an intent or is queued for garbage collection, and
+   * that the indexes are complete.
    */
   public static void requireSound(StateMachine machine, String where) {
     StateMachine real =

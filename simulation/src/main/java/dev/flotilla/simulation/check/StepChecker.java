@@ -23,15 +23,20 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Checks the planner's brakes, for each step that {@code meta} records. A fact about a node counts
- * once the driver must have known it; a fact in {@code meta} counts at once.
+ * Checks that the planner, which places replicas and leaders, respects its safety limits in each
+ * step that it records in the metadata group. A step relocates a replica, transfers a leadership,
+ * or changes a group's share of the slots. A node's condition counts once the driver (the control
+ * loop that runs the planner) must have detected it, whereas the stored metadata counts
+ * immediately.
  */
 public final class StepChecker {
-  /** Covers the drift between the clocks of two machines. */
+  /** The allowed drift between the clocks of two machines. */
   private static final long TOLERANCE_NANOS = 100_000_000L;
 
   /**
-   * @param atNanos when the driver decided on it
+   * A step that the planner has started.
+   *
+   * @param atNanos the time at which the driver decided on the step
    */
   private record Started(PlacementRule rule, int group, int from, int to, long atNanos) {
     Started(Cause cause, int group, int from, int to) {
@@ -60,7 +65,7 @@ public final class StepChecker {
   private final NodeConditions conditions;
   private final VoterChecker voters;
 
-  /** By group: its last transfer of the leadership that has started. */
+  /** The most recently started leadership transfer of each group. */
   private final Map<Integer, Started> transfers = new TreeMap<>();
 
   private long steps;
@@ -71,7 +76,7 @@ public final class StepChecker {
     this.voters = voters;
   }
 
-  /** How many steps have started. */
+  /** Returns the number of steps started so far. */
   public long steps() {
     return steps;
   }
@@ -111,7 +116,7 @@ public final class StepChecker {
     }
   }
 
-  /** Checks the brakes of all steps. */
+  /** Records a step, and checks the safety limits that apply to every kind of step. */
   private Started begin(Started step, ClusterState state) {
     steps++;
     world.trace().note(0, step.toString());
@@ -216,7 +221,8 @@ public final class StepChecker {
   private void checkTransfer(Started step, ClusterState before) {
     step.require(!HealthChecker.isDegraded(before, step.to), "a degraded node gets no leadership");
     Started last = transfers.put(step.group, step);
-    // Only the replica that was asked remembers a transfer, and only while its process runs.
+    // The cooldown may be lost, because only the replica that was asked to transfer remembers the
+    // transfer, and only until its process restarts.
     if (step.rule == PlacementRule.LEADERS && last != null && isTooSoon(step, last.atNanos)) {
       long spanNanos = step.atNanos - last.atNanos + TOLERANCE_NANOS;
       step.require(
@@ -254,7 +260,7 @@ public final class StepChecker {
     return state.members(group).stream().map(Member::getNode).toList();
   }
 
-  /** The replicas that a node has once the running moves are done. */
+  /** Returns the number of replicas that a node will have once the running relocations finish. */
   private static long replicasOf(ClusterState state, int node) {
     return state.specs().values().stream()
         .filter(spec -> spec.getReplicaMove().getFrom() != node)

@@ -34,14 +34,23 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Follows the steps of transactions in all groups, and keeps its own account of locks, decisions
- * and fences. That account knows no groups, so it also shows what a move loses.
+ * Checks the two-phase commit steps of all simulated groups against an independent model of locks,
+ * decisions and fences. The model is keyed by slot instead of by group, so it also detects state
+ * that a slot migration loses.
+ *
+ * <p>Prepare stores writes in numbered locks. Commit stores a decision, which lists those numbers,
+ * in the transaction's primary slot ("anchor" on the wire). Resolve applies or drops locks, and
+ * Forget deletes the decision. Abort raises the primary slot's fence to the attempt's ballot (a
+ * number that reflects its start time), and Commit requires a ballot above the fence. {@link
+ * IntentChecker} covers large transactions, whose locks are called intents. The invariants are:
  *
  * <ul>
- *   <li>A lock is applied exactly if a decision lists it, and once. Nothing else changes its keys.
- *   <li>A number has one answer and at most one decision. Fences never fall.
- *   <li>Only committed writes enter the {@link KeyHistory}, by which watches and lists are judged.
- *   <li>After the faults, nothing is {@link #unfinished}.
+ *   <li>A lock is applied once if a decision lists it, and otherwise never. Nothing else changes
+ *       its keys.
+ *   <li>A request id has one response and at most one decision. Fences never decrease.
+ *   <li>Only committed writes enter the {@link KeyHistory}, against which watches and listings are
+ *       checked.
+ *   <li>After the faults have ended, no lock or decision remains {@link #unfinished}.
  * </ul>
  */
 public final class TxnChecker {
@@ -63,7 +72,9 @@ public final class TxnChecker {
   private record Place(AttemptId attempt, int slot) {}
 
   /**
-   * @param group where it was taken
+   * An attempt's lock on its keys in one slot.
+   *
+   * @param group the group in which the lock was acquired
    */
   private record Lock(int group, Place place, long number, List<KeyEffect> keys) {}
 
@@ -96,7 +107,7 @@ public final class TxnChecker {
     this.intents = new IntentChecker(marks, owners, key -> lockedKeys.get(key) != null);
   }
 
-  /** The locks and decisions that are left; empty if there are none. */
+  /** Describes the remaining locks and decisions, or returns an empty list if there are none. */
   public List<String> unfinished() {
     return lockedKeys.isEmpty() && decisions.isEmpty() && intents.headerCount() == 0
         ? List.of()
@@ -108,17 +119,17 @@ public final class TxnChecker {
                     lockedKeys.keySet().stream().map(ByteString::toStringUtf8).toList()));
   }
 
-  /** The highest ballot that was aborted at this anchor; 0 = none. */
+  /** Returns the highest ballot that was aborted in this primary slot, or 0 if there is none. */
   public long highestAborted(int slot) {
     return fence(slot).ballot;
   }
 
-  /** The attempts whose decisions are not forgotten yet, oldest first. */
+  /** Returns the attempts whose decisions are still stored, oldest first. */
   public List<Attempt> openDecisions() {
     return decisions.values().stream().map(Decision::attempt).toList();
   }
 
-  /** Oldest first. */
+  /** Returns all Commits that have stored a decision, oldest first. */
   public List<Decided> decided() {
     return List.copyOf(decided);
   }
@@ -154,7 +165,7 @@ public final class TxnChecker {
     marks.hitIf(holder.equals(step.command().getPrepare().getAttempt()), Mark.PREPARE_MET_OWN_LOCK);
   }
 
-  /** A group has said that the key is locked. */
+  /** Checks that a key that a group has reported as locked is also locked in the model. */
   void metLock(ByteString key, Mark mark) {
     marks.hit(mark);
     marks.hitIf(intents.mayLock(key), Mark.WRITE_MET_INTENT);
@@ -163,7 +174,7 @@ public final class TxnChecker {
     }
   }
 
-  /** A plain write was evaluated. */
+  /** Checks that a non-transactional write did not execute on a locked key. */
   void written(int group, long index, ByteString key) {
     intents.requireFree(key);
     if (lockedKeys.containsKey(key)) {
@@ -172,12 +183,12 @@ public final class TxnChecker {
     }
   }
 
-  /** Checks a read by a large transaction, from the newest state of its group. */
+  /** Checks a large transaction's read that was served from the newest state of its group. */
   void readByOwner(Query query, QueryResult answer) {
     intents.read(query.getSnapshot(), answer);
   }
 
-  /** Checks a Get that was answered from the newest state of the key's group. */
+  /** Checks a Get that was served from the newest state of the key's group. */
   void read(Query query, QueryResult answer) {
     Lock lock = lockedKeys.get(query.getGet().getKey());
     if (lock == null || query.getIgnoresLocks()) {
@@ -269,7 +280,11 @@ public final class TxnChecker {
             .toList();
   }
 
-  /** The anchor is no part of a number's key, so two anchors for one transaction show here. */
+  /**
+   * Returns whether this is the request's first response, and otherwise checks that it equals the
+   * first. The request id excludes the slot, so this also detects a transaction that uses two
+   * primary slots.
+   */
   private boolean isFirstAnswer(AppliedStep step, Commit commit) {
     Command command = step.command();
     CommandResult.Builder answer = step.result().toBuilder().clearLocks();

@@ -11,18 +11,21 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Follows the voters in the leaders' own logs, and checks that no change of members lowers the
- * number of live ones.
+ * Tracks each simulated group's voters as its leader knows them, and checks that no membership
+ * change reduces the number of live voters.
  */
 public final class VoterChecker {
-  /** The last settled members of a group, and when they were last seen. */
+  /**
+   * A group's last committed membership, with the commit index and time at which it was last
+   * observed.
+   */
   private record Seen(Membership membership, long index, long atNanos) {}
 
   private final World world;
   private final NodeConditions conditions;
   private final Map<Integer, Seen> seen = new TreeMap<>();
 
-  /** By group: its members were replaced for the last time after this instant. */
+  /** A lower bound on the time of each group's most recent voter replacement. */
   private final Map<Integer, Long> replacedAfterNanos = new TreeMap<>();
 
   public VoterChecker(World world, NodeConditions conditions) {
@@ -30,7 +33,7 @@ public final class VoterChecker {
     this.conditions = conditions;
   }
 
-  /** Is called regularly. */
+  /** Checks the membership changes since the previous call. Must be called periodically. */
   public void check() {
     for (int group : List.copyOf(world.groups())) {
       CoreStatus leader = world.leaderStatus(group);
@@ -53,7 +56,10 @@ public final class VoterChecker {
     }
   }
 
-  /** A voter that has lost its disk is a learner for a while, and has not left. */
+  /**
+   * Checks one membership change. A voter that is temporarily a learner after losing its disk does
+   * not count as removed.
+   */
   private void checkChange(int group, Seen before, Membership now) {
     List<Integer> left =
         before.membership.voters().stream().filter(node -> !now.contains(node)).toList();
@@ -76,7 +82,10 @@ public final class VoterChecker {
         && conditions.isKnown(node, NodeCondition.DOWN, world.timeline().nowNanos());
   }
 
-  /** Empty while the group has its first voters. */
+  /**
+   * Returns a lower bound on the time of the group's most recent voter replacement, or empty if the
+   * group still has its initial voters.
+   */
   Optional<Long> replacedAfterNanos(int group) {
     return Optional.ofNullable(replacedAfterNanos.get(group));
   }

@@ -14,8 +14,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lets a second real {@link LockResolver} look often, and take young locks for old ones. It aborts
- * attempts whose coordinators are at work, which must be safe: no result may depend on a timeout.
+ * Runs an additional {@link LockResolver}, the component that cleans up abandoned transactions,
+ * which polls more often and treats recent locks as abandoned. This resolver aborts transactions
+ * whose coordinators are still working. Doing so must be safe, because correctness may not depend
+ * on a timeout.
  */
 record HastyResolver(LockResolver.Node node, GroupCalls groups, int patienceMillis)
     implements LockResolver.Node, GroupCalls {
@@ -53,7 +55,8 @@ record HastyResolver(LockResolver.Node node, GroupCalls groups, int patienceMill
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
     Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
-    // Only large transactions have the ballot 1. A step of the usual size would end them at once.
+    // Ballot 1 (the lowest conflict-ordering number) identifies large multi-step transactions. With
+    // the usual batch size, a single Resolve would release all their locks.
     if (step.getResolve().getAttempt().getBallot() == 1) {
       step.getResolveBuilder().setMaxRecords(2);
     }

@@ -34,8 +34,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes the cluster through the real {@link ClusterOperations} of a balancer. Each order has a
- * number that selects among the groups and nodes which exist at that moment.
+ * A simulated operator who reconfigures the cluster through a balancer's production {@link
+ * ClusterOperations}. Faults are generated before the run, so methods take a selector: an arbitrary
+ * number that picks one of the groups existing at that moment.
  */
 public final class Operator {
   private static final int MAX_WEIGHT = 3;
@@ -43,7 +44,7 @@ public final class Operator {
   private static final int REPLICAS = 3;
   private static final long LOOK_AGAIN_MILLIS = 300;
 
-  /** The settings that faults change for a while. */
+  /** The placement settings that faults change temporarily. */
   private static final List<String> TEMPORARY_SETTINGS =
       List.of("paused", "max-replicas", "min-uneven-bytes", "cooldown");
 
@@ -55,7 +56,10 @@ public final class Operator {
   private final List<Order> orders = new ArrayList<>();
   private int added;
 
-  /** The only node that is ever drained, so that its replicas always have a place; 0 = none yet. */
+  /**
+   * The id of the drained node, or 0 if there is none yet. Only one node is ever drained, so that
+   * enough nodes remain for its replicas.
+   */
   private int drained;
 
   Operator(World world, MetaChecker meta, Function<RouterProcess, NodeCalls> calls) {
@@ -68,13 +72,16 @@ public final class Operator {
     return orders.stream().anyMatch(order -> !order.done().isDone() && !order.process().hasEnded());
   }
 
-  /** Whether no order is on its way, and no group waits for its first election. */
+  /** Returns whether no request is in flight and no group is waiting for its first election. */
   public boolean isAtRest() {
     return !isBusy()
         && groups().noneMatch(spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING);
   }
 
-  /** Adds a group of the kind {@code kv}. An odd number brings a draining group back instead. */
+  /**
+   * Adds a group of the sharded store. If the selector is odd and a group is draining, cancels that
+   * group's removal instead.
+   */
   public void addGroup(int number) {
     Optional<GroupSpec> draining =
         groups().filter(spec -> spec.getState() == GroupState.GROUP_STATE_DRAINING).findFirst();
@@ -86,7 +93,7 @@ public final class Operator {
     }
   }
 
-  /** Adds a group of the kind {@code mvcc}, which stays empty. */
+  /** Adds an etcd-compatible MVCC group, which stays empty. */
   public void addEmptyGroup() {
     add("mvcc");
   }
@@ -98,7 +105,7 @@ public final class Operator {
     }
   }
 
-  /** Removes a group; 0 selects the newest. */
+  /** Removes a group. Selector 0 picks the newest. */
   public void removeGroup(int number) {
     pick(groups(), number)
         .ifPresent(
@@ -115,7 +122,8 @@ public final class Operator {
   public void drainNode(int node) {
     long started = world.hosts().stream().filter(host -> host.startCount() > 0).count();
     long gone = world.hosts().stream().filter(Host::isGone).count();
-    // The nodes that stay must hold every group, and at most a third of them may be gone.
+    // The remaining nodes must be able to host every group, and at most a third of them may be
+    // permanently lost.
     if (started - gone > REPLICAS && 3 * gone < started) {
       drained = drained == 0 ? node : drained;
       order(operations -> operations.removeNode("n" + drained, ChangeOptions.DEFAULT));
@@ -134,7 +142,7 @@ public final class Operator {
     order(operations -> operations.pauseNode("n" + node, ChangeOptions.DEFAULT));
   }
 
-  /** Ends a pause, and also a drain. */
+  /** Cancels a node's maintenance pause or drain. */
   public void resumeNode(int node) {
     order(operations -> operations.resumeNode("n" + node, ChangeOptions.DEFAULT));
   }
@@ -144,7 +152,7 @@ public final class Operator {
         operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
   }
 
-  /** Sets a quota, or removes it if it has no bytes. */
+  /** Sets a quota, or removes it if its byte limit is 0. */
   public void changeQuota(Quota quota) {
     RouterProcess process = world.balancers().getFirst().process();
     QuotaSurvey survey =
@@ -155,7 +163,7 @@ public final class Operator {
             : operations.setQuota(quota, false, survey));
   }
 
-  /** Gives a setting its usual value again. */
+  /** Restores a placement setting to the simulator's default. */
   public void reset(String key) {
     set(key, usual(key));
   }
@@ -164,7 +172,10 @@ public final class Operator {
     return Objects.requireNonNull(PlacementLimits.PLACEMENT.all().get(key));
   }
 
-  /** Keeps taking back pauses and limits: an order may fail, or take effect late. */
+  /**
+   * Periodically undoes the pauses and limits that block automatic replica placement. Once is not
+   * enough, because a request may fail or take effect late.
+   */
   void releasePlanner() {
     ClusterState state = meta.state();
     if (state != null && !isBusy()) {
@@ -178,7 +189,10 @@ public final class Operator {
     world.afterMillis(LOOK_AGAIN_MILLIS, this::releasePlanner);
   }
 
-  /** The groups that may be changed. The workload needs the first keyspace. */
+  /**
+   * Returns the groups that may be changed. Excludes the metadata group, and the initial MVCC
+   * group, which the workload needs.
+   */
   private Stream<GroupSpec> groups() {
     return Optional.ofNullable(meta.state()).stream()
         .flatMap(state -> state.specs().values().stream())

@@ -34,7 +34,11 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the control plane in every node process, and tells when it has nothing left to do. */
+/**
+ * Runs the production control plane in every simulated node process, and reports when it has
+ * converged. The driver (the control loop on the metadata group's leader) performs moves (slot
+ * migrations) until the slot table matches the consistent-hash ring.
+ */
 public final class SimulatedControlPlane {
   private final World world;
   private final MetaChecker meta;
@@ -46,11 +50,14 @@ public final class SimulatedControlPlane {
 
   private MoveSettings moveSettings;
 
-  /** Of the last state whose table was found equal to the ring. */
+  /** The revision of the last cluster state whose slot table matched the hash ring. */
   private long settledRevision;
 
   /**
-   * @param placement null = only an operator's orders run
+   * Creates the control plane.
+   *
+   * @param placement the automatic placement of replicas and leaders, or null if only the operator
+   *     makes changes
    */
   public SimulatedControlPlane(
       World world, MetaChecker meta, Settings settings, @Nullable SimulatedPlacement placement) {
@@ -70,7 +77,10 @@ public final class SimulatedControlPlane {
     world.onStart(this::started);
   }
 
-  /** Moves have many slots, most of them empty, so that a change of the ring takes few moves. */
+  /**
+   * Generates settings in which each move takes many slots, mostly empty ones, so that a change of
+   * the hash ring needs few moves.
+   */
   private static MoveSettings moveSettings(SplittableRandom random) {
     return new MoveSettings(
         1_024 << random.nextInt(3),
@@ -84,7 +94,9 @@ public final class SimulatedControlPlane {
         MoveSettings.DEFAULT.freezeLimit());
   }
 
-  /** Makes moves large and lets them rest little, so that they end while the load lasts. */
+  /**
+   * Makes moves large and barely throttled, so that they finish while the clients are still active.
+   */
   public void hurryMoves() {
     MoveSettings usual = MoveSettings.DEFAULT;
     moveSettings =
@@ -130,13 +142,16 @@ public final class SimulatedControlPlane {
     return placement;
   }
 
-  /** The calls of one process to the nodes. */
+  /** Returns the client through which a process makes admin calls to the nodes. */
   public SimulatedNodeCalls calls(RouterProcess caller) {
     return new SimulatedNodeCalls(
         world, caller, placement == null ? status -> status : placement.health()::withReport);
   }
 
-  /** Ends the faults of the control plane, and takes back the orders that hold the planner. */
+  /**
+   * Ends the control plane's faults, and undoes the operator's settings that block automatic
+   * placement.
+   */
   public void heal() {
     steps.heal();
     stopExtraDrivers();
@@ -147,7 +162,10 @@ public final class SimulatedControlPlane {
     }
   }
 
-  /** The newest state that the node's process has seen; empty before the first. */
+  /**
+   * Returns the newest cluster state that the node's process has seen, or empty if it has seen
+   * none.
+   */
   public Optional<ClusterState> stateOn(int node) {
     return Optional.ofNullable(nodes.get(node)).flatMap(SimulatedNodeControl::state);
   }
@@ -160,9 +178,7 @@ public final class SimulatedControlPlane {
     return operator;
   }
 
-  /**
-   * Starts a second driver on a node, as if it still took itself for the leader of {@code meta}.
-   */
+  /** Starts a second driver on a node, as if the node still believed it led the metadata group. */
   public void startExtraDriver(int node) {
     Optional.ofNullable(nodes.get(node)).ifPresent(SimulatedNodeControl::startExtraDriver);
   }
@@ -171,7 +187,10 @@ public final class SimulatedControlPlane {
     nodes.values().forEach(SimulatedNodeControl::stopExtraDriver);
   }
 
-  /** Starts a second resolver in each node process, which waits only so long. */
+  /**
+   * Starts a second lock resolver in each node process, which aborts transactions whose locks are
+   * older than the given timeout.
+   */
   public void startHastyResolvers(int patienceMillis) {
     nodes.values().forEach(node -> node.startHastyResolver(patienceMillis));
   }
@@ -180,7 +199,10 @@ public final class SimulatedControlPlane {
     nodes.values().forEach(SimulatedNodeControl::stopHastyResolver);
   }
 
-  /** What keeps the cluster from being as its operator wants it; empty once it is. */
+  /**
+   * Describes how the cluster still differs from its desired state. The list is empty once the
+   * cluster has converged.
+   */
   public List<String> missing() {
     ClusterState state = meta.state();
     if (state == null || operator.isBusy()) {
@@ -214,7 +236,10 @@ public final class SimulatedControlPlane {
     return missing;
   }
 
-  /** Placing all slots takes long, so each state is compared once. */
+  /**
+   * Returns whether the slot table matches the hash ring. A match is cached by revision, because
+   * assigning all slots is slow.
+   */
   private boolean equalsRing(ClusterState state) {
     if (settledRevision != state.revision()
         && state.slots().owners().equals(state.wantedSlots().owners())) {
@@ -223,7 +248,7 @@ public final class SimulatedControlPlane {
     return settledRevision == state.revision();
   }
 
-  /** Is called some seconds after nothing was {@link #missing}. */
+  /** Runs the final checks. Must be called a few seconds after the cluster has converged. */
   public void checkAtRest() {
     checkTrimmed();
     if (placement != null) {
@@ -231,7 +256,7 @@ public final class SimulatedControlPlane {
     }
   }
 
-  /** Checks that no group has kept a record of a slot that the table gives to another. */
+  /** Checks that no group still stores a record of a slot that belongs to another group. */
   private void checkTrimmed() {
     SlotTable slots = Objects.requireNonNull(meta.state()).slots();
     for (int group : world.groups()) {

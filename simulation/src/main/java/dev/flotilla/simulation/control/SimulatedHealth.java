@@ -21,11 +21,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Runs the real heartbeats and health reports in every node and balancer process. */
+/**
+ * Runs the production heartbeats and health reports in every simulated node and balancer process.
+ */
 final class SimulatedHealth {
   private final World world;
 
-  /** By node, of its last process. */
+  /** The reporter of each node's most recent process. */
   private final Map<Integer, HealthReporter> reporters = new TreeMap<>();
 
   SimulatedHealth(World world) {
@@ -82,7 +84,10 @@ final class SimulatedHealth {
     }
   }
 
-  /** A node answers while its process runs, even if its loop waits for the disk. */
+  /**
+   * Sends heartbeats over the simulated network. A node replies as long as its process runs, even
+   * while its Raft loop waits for the disk. The result says whether a packet was retransmitted.
+   */
   private final class Heartbeats implements HeartbeatCalls {
     private final RouterProcess sender;
 

@@ -64,7 +64,10 @@ public record SimulatedNodeCalls(
                 }));
   }
 
-  /** Empty when the node has ended, or a message may be lost. */
+  /**
+   * Makes a remote call to a node. The result is empty if the node's process has ended or a message
+   * may have been lost.
+   */
   public <T> CompletableFuture<Optional<T>> call(
       int node, BiConsumer<NodeRuntime, Consumer<T>> serve) {
     CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
@@ -97,7 +100,10 @@ public record SimulatedNodeCalls(
     return answer;
   }
 
-  /** Fails a call whose node has ended, or of which a partition may have swallowed a message. */
+  /**
+   * Periodically checks a pending call, and fails it if the node's process has ended or a partition
+   * may have dropped a message.
+   */
   private void keepAlive(
       Host host, int generation, long cuts, CompletableFuture<?> answer, Runnable fail) {
     SimulatedNetwork network = world.network();

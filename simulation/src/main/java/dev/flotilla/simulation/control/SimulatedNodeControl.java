@@ -31,8 +31,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The control plane of one node process: the real {@link NodeAgent} and {@link LockResolver}, wired
- * as the server wires them.
+ * The control plane of one simulated node process, wired as in the server. The production {@link
+ * NodeAgent} opens and deletes replicas as the metadata group specifies, and runs the driver (the
+ * cluster's control loop) while the node leads that group. The {@link LockResolver} cleans up
+ * abandoned transactions.
  */
 final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   private static final long REGISTER_AGAIN_NANOS = 200_000_000L;
@@ -46,13 +48,16 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   private final NodeAgent agent;
   private @Nullable ClusterState state;
 
-  /** A driver that runs whether or not this node leads {@code meta}. */
+  /** An injected second driver, which runs whether or not this node leads the metadata group. */
   private @Nullable ClusterDriver extraDriver;
 
   private @Nullable LockResolver hastyResolver;
 
   /**
-   * @param saved the last layout that the node's previous process knew
+   * Creates the control plane of a newly started process.
+   *
+   * @param saved the last layout (slot table and group members) that the node's previous process
+   *     knew
    */
   SimulatedNodeControl(SimulatedControlPlane plane, World world, Host host, Layout saved) {
     this.plane = plane;

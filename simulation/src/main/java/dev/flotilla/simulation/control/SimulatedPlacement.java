@@ -25,13 +25,17 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Switches health and the planner on, checks them, and tells when they have come to rest. */
+/**
+ * Enables failure detection and the planner in a simulation, checks both, and reports when they
+ * have converged. The planner places replicas and leaders one step at a time, and runs in the
+ * driver (the control loop on the metadata group's leader).
+ */
 public final class SimulatedPlacement {
-  /** A node may still be found degraded this long after its last fault. */
+  /** How long after its last fault a node may still be marked degraded. */
   private static final long AFTEREFFECTS_NANOS =
       PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).toNanos();
 
-  /** An older plan is that of a driver which has ended or stalled. */
+  /** The age beyond which a plan must come from a driver that has stopped or stalled. */
   private static final long FRESH_NANOS = 2 * PlacementLimits.HEALTH.interval().toNanos();
 
   private final World world;
@@ -66,7 +70,10 @@ public final class SimulatedPlacement {
     world.timeline().at(0, () -> conditions.start(() -> sampled.forEach(Runnable::run)));
   }
 
-  /** Such a node never deletes its replica. */
+  /**
+   * Drops the replicas of removed groups from permanently lost nodes, which can never delete the
+   * replicas themselves.
+   */
   private void forgetRemovedGroupsOfGoneNodes() {
     for (Host host : world.hosts()) {
       if (host.isGone()) {
@@ -77,7 +84,10 @@ public final class SimulatedPlacement {
     }
   }
 
-  /** For a run without faults. */
+  /**
+   * Adds the check that latency between sites does not trigger failure handling. The run must have
+   * no faults.
+   */
   public void checkThatDistanceIsHarmless() {
     DistanceChecker distance = new DistanceChecker(world);
     meta.onChange(distance::changed);
@@ -112,7 +122,7 @@ public final class SimulatedPlacement {
     healedNanos = world.timeline().nowNanos();
   }
 
-  /** What keeps the cluster from a fixed point; empty once it is there. */
+  /** Describes why the placement has not reached a fixed point. The list is empty once it has. */
   List<String> missing(ClusterState state) {
     long nowNanos = world.timeline().nowNanos();
     stepsAtRest = steps.steps();
@@ -147,7 +157,10 @@ public final class SimulatedPlacement {
     return state.addresses().keySet().stream().filter(node -> !world.host(node).isGone()).toList();
   }
 
-  /** Is called more than a cooldown after nothing was missing for the first time. */
+  /**
+   * Checks that the planner has stayed at its fixed point. Must be called more than one cooldown
+   * period after convergence.
+   */
   void checkAtRest() {
     ClusterState state = Objects.requireNonNull(meta.state());
     long later = steps.steps() - stepsAtRest;

@@ -27,22 +27,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between all drivers and the groups. It lets faults strike at a chosen step of a move, and
- * drops, delays and replays steps.
+ * Intercepts the requests that the control plane sends to the groups for a move (slot migration).
+ * Triggers faults at a chosen step of a move, and randomly drops, delays and replays steps.
  */
 public final class StepInterceptor {
   private static final long MAX_DELAY_NANOS = 600_000_000L;
   private static final long MAX_REPLAY_NANOS = 3_000_000_000L;
 
-  /** Copies of a replayed step, so that it meets its group in several later phases. */
+  /**
+   * The number of copies of a replayed step, so that the step reaches its group in several later
+   * phases.
+   */
   private static final int REPLAYS = 3;
 
-  /** The ways in which a step is disturbed. */
+  /** The faults that can affect a step's request or response. */
   private enum Trouble {
     REQUEST_LOST,
     ANSWER_LOST,
     REQUEST_LATE,
     ANSWER_LATE,
+    /** The caller sees a failure, but copies of the request arrive later. */
     OVERTAKEN,
     REPLAYED
   }
@@ -66,25 +70,29 @@ public final class StepInterceptor {
   }
 
   /**
-   * Runs an action once, at the next such step of any move.
+   * Runs an action once, when any move next reaches the given step.
    *
-   * @param answered whether the action follows the step's answer. Otherwise the step is on its way
+   * @param answered whether the action runs after the step's response, rather than while the
+   *     request is in flight
    */
   public void atNext(Step step, boolean answered, Consumer<Move> action) {
     triggers.add(new Trigger(step, answered, action));
   }
 
-  /** Holds the next such step of any move back, and starts an action meanwhile. */
+  /**
+   * Delays the next occurrence of the given step in any move, and runs an action at the start of
+   * the delay.
+   */
   public void delayNext(Step step, long nanos, Runnable meanwhile) {
     delays.add(new Delay(step, nanos, meanwhile));
   }
 
-  /** Sets the share of the steps that are disturbed. */
+  /** Sets the percentage of steps that are dropped, delayed or replayed. */
   public void setTroublePercent(int percent) {
     troublePercent = percent;
   }
 
-  /** Ends all trouble, and cancels the replays that are still to come. */
+  /** Ends all faults, and cancels the pending replays. */
   public void heal() {
     healed = true;
     troublePercent = 0;
@@ -149,7 +157,9 @@ public final class StepInterceptor {
   }
 
   /**
-   * @param move null for a call that is no step, which is passed on untouched
+   * Makes a call, applying any triggers and faults.
+   *
+   * @param move the step's move, or null for an unrelated call, which is forwarded unchanged
    */
   private <T> CompletableFuture<T> send(
       Step step, @Nullable Move move, RouterProcess process, Supplier<CompletableFuture<T>> call) {
@@ -176,7 +186,8 @@ public final class StepInterceptor {
     if (random.nextInt(100) >= troublePercent) {
       return watched.get();
     }
-    // A move has many pages, and would never reach its other steps if they failed as often.
+    // A move copies many pages, and would never reach its later steps if page transfers failed at
+    // the full rate.
     boolean spared = (step == Step.EXPORT || step == Step.IMPORT) && random.nextInt(10) > 0;
     return disturb(
         spared ? Trouble.REPLAYED : Trouble.values()[random.nextInt(Trouble.values().length)],
@@ -233,7 +244,8 @@ public final class StepInterceptor {
     for (int i = 0; i < triggers.size(); i++) {
       if (triggers.get(i).step() == step && triggers.get(i).answered() == answered) {
         Consumer<Move> action = triggers.remove(i).action();
-        // No process may end inside one of its own callbacks.
+        // Run the action as a separate event, because a process must not be killed inside its own
+        // callback.
         world.timeline().after(0, () -> action.accept(move));
         return;
       }

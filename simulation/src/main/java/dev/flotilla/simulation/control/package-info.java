@@ -1,4 +1,7 @@
-/** The real control plane on simulated nodes, and the operator who changes the cluster. */
+/**
+ * Simulation of the control plane. Runs the production control-plane code on simulated nodes,
+ * together with a simulated operator who reconfigures the cluster.
+ */
 @NullMarked
 package dev.flotilla.simulation.control;
 

@@ -9,11 +9,18 @@ import dev.flotilla.simulation.world.World;
 import java.time.Duration;
 import java.util.SortedSet;
 
-/** Injects the faults of a cluster that is backed up. */
+/**
+ * Injects the faults that test backups. The faults affect the nodes, the agent (the backup process)
+ * and its target (the storage location).
+ */
 record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups) {
   private static final long HOUR_MILLIS = 3_600_000L;
 
-  /** Enough for a cut, and less than the limit of a freeze. */
+  /**
+   * How long a slot migration is delayed so that the agent can take a consistent cut (one log
+   * position per group). The delay is shorter than the time for which a migration may block its
+   * slots.
+   */
   private static final long CUT_NANOS = 180_000_000L;
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
@@ -63,7 +70,7 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
       if (follower != leader) {
         world.breakConnection(leader, follower);
         nemesis.cutFor(fault, follower, leader);
-        // The notice of the broken connection must still pass.
+        // Cut this direction only after the follower has been notified of the broken connection.
         world
             .timeline()
             .after(
@@ -74,8 +81,9 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
   }
 
   /**
-   * A group's time never goes back, and slots move only between equal times. So all clocks follow,
-   * but not by days, which would end the clients' sessions.
+   * Ends the faults. A group's clock never goes back, and slots migrate only between groups whose
+   * clocks agree, so all node clocks are advanced to the latest one. Offsets of a day or more are
+   * ignored, because such a jump would expire the clients' sessions.
    */
   void heal() {
     backups.target().setDown(false);

@@ -16,9 +16,12 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Injects the faults that need a control plane. Many of them wait for a step of a move. */
+/**
+ * Injects the simulated faults that need a control plane, on behalf of {@link Nemesis}. Many of
+ * these faults are triggered at a particular step of a move (slot migration).
+ */
 public final class ControlFaults {
-  /** Sends many writes to one of a move's slots, for a time in milliseconds. */
+  /** Floods one of a move's slots with writes for the given number of milliseconds. */
   @FunctionalInterface
   public interface Saturation {
     void start(Move move, int millis);
@@ -30,12 +33,14 @@ public final class ControlFaults {
   private final @Nullable BackupFaults backups;
   private final @Nullable TxnFaults transactions;
 
-  /** Ends the skews that last. */
+  /** The actions that undo the currently active clock skews. */
   private final List<Runnable> skews = new ArrayList<>();
 
   /**
-   * @param backups null when the cluster is not backed up
-   * @param transactions null when no client sends any
+   * Creates the injector.
+   *
+   * @param backups the backup service, or null if the cluster is not backed up
+   * @param transactions the injector of transaction faults, or null if no client sends transactions
    */
   public ControlFaults(
       World world,
@@ -144,7 +149,10 @@ public final class ControlFaults {
     }
   }
 
-  /** A group's time follows a quorum of its nodes, so groups on other nodes are not affected. */
+  /**
+   * Skews the wall clocks of a majority of the group's nodes. A group's clock follows a quorum of
+   * its nodes, so groups on other nodes are not affected.
+   */
   private void skew(Fault fault, Nemesis nemesis) {
     List<Integer> hosts = List.copyOf(world.hostsOf(fault.group()));
     List<HostClock> clocks =

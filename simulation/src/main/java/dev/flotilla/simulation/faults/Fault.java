@@ -1,27 +1,35 @@
 package dev.flotilla.simulation.faults;
 
 /**
- * One injected fault.
+ * A fault that the simulator injects.
  *
- * @param atMillis start time, relative to the start of the run
- * @param forMillis duration, for kinds that have one
- * @param node the target; 0 = the leader of {@code group} at that moment
+ * @param atMillis the start time, relative to the start of the run
+ * @param forMillis the duration, for the kinds that have one
+ * @param node the affected node, or 0 for the leader of {@code group} at that moment
  * @param group the affected group
- * @param amount a parameter of the kind; see {@link Kind}
+ * @param amount a parameter whose meaning depends on the {@link Kind}
  */
 public record Fault(Kind kind, int atMillis, int forMillis, int node, int group, int amount) {
 
-  /** The kinds of faults, with the meaning of {@link Fault#amount}. */
+  /**
+   * The kinds of faults, each with the meaning of {@link Fault#amount}. A move is a slot migration,
+   * and the driver is the control loop on the metadata group's leader.
+   */
   public enum Kind {
     KILL,
     /** The machine loses power. With amount 1, its peers are not notified of closed connections. */
     POWER_LOSS,
-    /** The machine loses power in the middle of a pass, at the Nth disk change (N = amount). */
+    /**
+     * The machine loses power in the middle of its work, at disk modification number {@code amount}
+     * from now.
+     */
     POWER_CUT_INSIDE,
     POWER_LOSS_OF_ALL,
     /** The process is suspended. */
     PAUSE,
-    /** The network splits in two; the bits of the amount assign each endpoint to a side. */
+    /**
+     * The network splits in two. The bits of the amount assign each node and balancer to a side.
+     */
     PARTITION,
     /** The node is cut off from all others. */
     ISOLATE,
@@ -32,33 +40,34 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     STRAND,
     /** Drops the node's inbound messages, or its outbound messages if amount is 1. */
     ONE_WAY,
-    /**
-     * The network splits in two, and only this node reaches both sides; bits as for a partition.
-     */
+    /** The network splits as for {@link #PARTITION}, but this node still reaches both sides. */
     BRIDGE,
     /** The node alternates between isolated and connected every {@code amount} milliseconds. */
     FLAPPING,
-    /** Messages are lost, repeated, delayed and reordered; amount = severity, 1 to 100. */
+    /**
+     * Messages are lost, duplicated, delayed and reordered. The amount is the severity, from 1 to
+     * 100.
+     */
     LINK_TROUBLE,
     /** The node's connections to other nodes break. */
     CONNECTION_BREAK,
-    /** Each sync of the disk takes amount milliseconds. */
+    /** Each fsync takes {@code amount} milliseconds. */
     SLOW_DISK,
-    /** The Nth sync from now fails (N = amount). */
+    /** Fsync number {@code amount} from now fails. */
     SYNC_FAILURE,
-    /** The Nth read from now fails (N = amount). */
+    /** Disk read number {@code amount} from now fails. */
     READ_FAILURE,
-    /** The disk has amount KiB of free space. */
+    /** The disk has only {@code amount} KiB of free space. */
     DISK_FULL,
-    /** The machine comes back with an empty disk. */
+    /** The machine restarts with an empty disk. */
     WIPE,
     /** The process is killed, and a bit of a file flips. */
     BIT_ROT,
-    /** The wall clock jumps by amount seconds. */
+    /** The wall clock jumps by {@code amount} seconds. */
     WALL_JUMP,
     /**
-     * A balancer (node = its position) is killed and replaced. With amount 1, the replacement has a
-     * wrong hash ring for a while.
+     * The balancer with index {@code node} is killed and restarted. With amount 1, the new process
+     * has a wrong slot table for the duration.
      */
     BALANCER_RESTART,
     /**
@@ -66,124 +75,179 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      */
     MEMBERS,
     /**
-     * An operator requests a leadership transfer to a node (amount; 0 = the most up-to-date one).
+     * An operator requests a leadership transfer to node {@code amount}, or to the most up-to-date
+     * node if the amount is 0.
      */
     TRANSFER,
 
     // The kinds below need a cluster with a control plane.
-    /** An operator adds a group for keys, or with an odd amount keeps one that is draining. */
+    /**
+     * An operator adds a group of the sharded store. An odd amount instead cancels a group's
+     * pending removal, if there is one.
+     */
     ADD_GROUP,
     /** An operator adds a group that gets no slots. */
     ADD_EMPTY_GROUP,
     /** An operator removes a group; the amount selects it, and 0 is the newest. */
     REMOVE_GROUP,
-    /** An operator changes a weight; the amount selects the group and the weight. */
+    /**
+     * An operator changes a group's weight in the hash ring. The amount selects the group and the
+     * weight.
+     */
     WEIGH_GROUP,
-    /** An operator removes the node. With amount 1, the order is taken back. */
+    /**
+     * An operator drains and removes the node. With amount 1, the drain is cancelled after the
+     * duration.
+     */
     DRAIN_NODE,
-    /** A leader is killed at the next step of a move; the amount is a {@link StepTarget}. */
+    /** A leader is killed at a step of a move. The amount encodes a {@link StepTarget}. */
     KILL_AT_STEP,
-    /** A leader is cut off at the next step of a move; the amount is a {@link StepTarget}. */
+    /** A leader is isolated at a step of a move. The amount encodes a {@link StepTarget}. */
     ISOLATE_AT_STEP,
-    /** All nodes of a group lose power at a step of a move; the amount is a {@link StepTarget}. */
+    /**
+     * All nodes of a group lose power at a step of a move. The amount encodes a {@link StepTarget}.
+     */
     POWER_LOSS_AT_STEP,
     /**
-     * From a step of a move on, the balancers get no answers; the amount is a {@link StepTarget}.
+     * A group's responses to the balancers are dropped, starting at a step of a move. The amount
+     * encodes a {@link StepTarget}.
      */
     ANSWERS_LOST_AT_STEP,
-    /** The disks of a move's target fill up at its next page. */
+    /**
+     * The disks of a move's destination group fill up after it imports its next page of records.
+     */
     FULL_TARGET,
-    /** Amount percent of the steps of moves are dropped, delayed or replayed. */
+    /** Drops, delays or replays {@code amount} percent of the steps of moves. */
     STEP_TROUBLE,
     /** A second driver runs on the node. */
     SECOND_DRIVER,
-    /** The wall clocks of the group's nodes are off by amount milliseconds. */
+    /**
+     * The wall clocks of a majority of the group's nodes are off by {@code amount} milliseconds.
+     */
     CLOCK_SKEW,
     /** Clients write to a slot of the next move as fast as they can. */
     SATURATED_SLOT,
 
-    // The kinds below need the planner.
+    // The kinds below need the planner, which automatically places replicas and leaders.
 
-    /** The machine is gone for good, if the cluster can bear that. Otherwise it is killed. */
+    /**
+     * The machine fails permanently if the cluster can tolerate the loss. Otherwise its process is
+     * killed and later restarted.
+     */
     DEATH,
-    /** The same for all machines of the node's zone. */
+    /** Like {@link #DEATH}, for all machines in the node's zone. */
     ZONE_DEATH,
-    /** The next machine that has never run starts. */
+    /** The next spare machine starts and joins the cluster. */
     JOIN,
     /** The process is suspended for three quarters of every 200 ms. */
     STUTTER,
-    /** The node loses amount percent of its packets. */
+    /** The node loses {@code amount} percent of its packets. */
     PACKET_LOSS,
     /** No balancer reaches the node. */
     NO_BALANCER,
-    /** Each sync of every disk takes amount milliseconds. */
+    /** Each fsync on every node takes {@code amount} milliseconds. */
     ALL_DISKS_SLOW,
-    /** The node's status comes amount milliseconds late. */
+    /** The node's status reports are delayed by {@code amount} milliseconds. */
     LATE_REPORTS,
-    /** Other programs use amount percent of the node's disk. */
+    /** Other programs use {@code amount} percent of the node's disk. */
     CROWDED_DISK,
-    /** The driver's thread stalls, while its node works. */
+    /** The driver's thread stalls while the rest of its node keeps running. */
     STALLED_DRIVER,
-    /** An operator pauses the node; with amount 1, the node is also stopped meanwhile. */
+    /**
+     * An operator pauses the node for maintenance. With amount 1, the node is also stopped
+     * meanwhile.
+     */
     MAINTENANCE,
-    /** An operator pauses placement. */
+    /** An operator pauses the planner. */
     PLACEMENT_PAUSED,
-    /** An operator allows amount replicas per node. */
+    /** An operator limits each node to {@code amount} replicas. */
     REPLICA_LIMIT,
-    /** An operator lets the planner even out the few bytes that a run has. */
+    /**
+     * An operator lowers the threshold for rebalancing by data size, so that even a run's small
+     * data set triggers it.
+     */
     BALANCE_BYTES,
-    /** An operator sets a cooldown that is longer than the run. */
+    /** An operator makes the planner's cooldown between changes to a group longer than the run. */
     LONG_COOLDOWN,
-    /** The node's site is cut off from all others, with its balancers. */
+    /**
+     * The node's site (data center), including its balancers, is partitioned from all other sites.
+     */
     SITE_CUT,
     /** The link between the node's site and the site number {@code amount} breaks. */
     SITE_LINK_CUT,
-    /** The round trips of the node's site take amount milliseconds more, and its links are thin. */
+    /**
+     * The links of the node's site lose most of their bandwidth, and their round trips take {@code
+     * amount} milliseconds longer.
+     */
     SITE_SLOW,
     /**
-     * All machines of the node's site are gone for good, and new ones start after the duration. If
-     * the cluster cannot bear that, the site is cut off.
+     * All machines of the node's site fail permanently, and replacements start after the duration.
+     * If the cluster cannot tolerate the loss, the site is partitioned instead.
      */
     SITE_DEATH,
 
-    // The kinds below need the backup service.
+    // The kinds below need the agent, the process that takes backups.
 
-    /** The wall clocks of a majority of the group's nodes are amount hours ahead from now on. */
+    /**
+     * The wall clocks of a majority of the group's nodes are permanently set {@code amount} hours
+     * ahead.
+     */
     CLOCKS_AHEAD,
-    /** A move waits before a step until the agent has taken a cut; the amount selects the step. */
+    /**
+     * A move is delayed before a step while the agent takes a consistent cut (one log position per
+     * group). The amount selects the step.
+     */
     CUT_AT_STEP,
-    /** The backup's target refuses all calls. */
+    /** The backup storage rejects all calls. */
     TARGET_DOWN,
-    /** The backup's agent is killed after its Nth write to the target (N = amount). */
+    /** The agent is killed after {@code amount} more writes to the backup storage. */
     AGENT_KILLED,
-    /** Of the group that acknowledges the chain's next write, all nodes but one are killed. */
+    /**
+     * All nodes but one are killed in the group that acknowledges the next write of the {@code
+     * WriteChain} client.
+     */
     MAJORITY_LOST,
     /**
-     * The group's leader loses its followers, who notice that at once. Everyone else reaches it, so
-     * for a while two leaders answer.
+     * The group's leader is disconnected from its followers, which notice immediately. All other
+     * processes still reach the old leader, so two leaders respond for a while.
      */
     LEADER_DESERTED,
-    /** The wall clock of the backup's agent is amount days ahead, or behind, for the duration. */
+    /**
+     * The agent's wall clock is off by {@code amount} days, which may be negative, for the
+     * duration.
+     */
     AGENT_CLOCK_WRONG,
-    /** Each backup that is completed meanwhile has a flipped bit, until the fault ends. */
+    /** Each backup completed during the fault has a flipped bit until the fault ends. */
     BACKUPS_DAMAGED,
 
     // The kinds below need transactions.
 
-    /** The next process that reaches a step is killed there; {@link TxnStep} gives the amount. */
+    /**
+     * The next process to reach a given transaction step is killed. The amount encodes a {@link
+     * TxnStep}.
+     */
     COORDINATOR_DIES,
-    /** The same, but it is only suspended. */
+    /** Like {@link #COORDINATOR_DIES}, but the process is only suspended. */
     COORDINATOR_STALLS,
-    /** Amount percent of the steps of transactions are delayed, or left in doubt and repeated. */
+    /**
+     * Affects {@code amount} percent of transaction steps, which are delayed, or reported as having
+     * an unknown outcome and then redelivered.
+     */
     TXN_TROUBLE,
-    /** A second resolver on each node ends the locks that are amount milliseconds old. */
+    /**
+     * A second lock resolver on each node treats locks as abandoned after only {@code amount}
+     * milliseconds.
+     */
     HASTY_RESOLVERS,
-    /** From just before the next move freezes its slots, every Resolve is held back. */
+    /**
+     * Every Resolve (the request that releases a transaction's locks) is delayed, starting just
+     * before the next move blocks access to its slots.
+     */
     RESOLVES_HELD_IN_MOVE,
-    /** All disks have less room than their reserve. */
+    /** The free space of every disk drops below the reserved minimum. */
     DISKS_IN_RESERVE,
 
-    // The kinds below are only for runs with caches.
+    // The kinds below need balancers with read caches.
 
     /** The process of balancer number {@code amount} is suspended. */
     BALANCER_PAUSE;

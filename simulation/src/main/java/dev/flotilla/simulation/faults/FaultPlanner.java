@@ -11,20 +11,19 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Draws a run's faults. Each kind is disabled with probability one half, and rates differ by orders
- * of magnitude between runs (swarm testing, Groce et al., ISSTA 2012). This also finds errors that
- * only occur when another fault is absent.
+ * Generates the random faults of a simulation run. Each kind is disabled with probability one half,
+ * and rates differ by orders of magnitude between runs (swarm testing, Groce et al., ISSTA 2012).
+ * This technique also finds bugs that occur only when some other fault is absent.
  */
 public record FaultPlanner(
     SplittableRandom random, Topology topology, int fromMillis, int toMillis) {
   /**
-   * Long enough for the leader's log to grow a tail, and for the others to elect another leader.
+   * The minimum isolation of a leader that keeps receiving writes. Long enough for its log to grow
+   * an uncommitted tail, and for the other nodes to elect a new leader.
    */
   private static final int MIN_STRAND_MILLIS = 300;
 
-  /**
-   * @param allowed the kinds that may be drawn
-   */
+  /** Generates faults of the allowed kinds that need neither a control plane nor caches. */
   public List<Fault> draw(Set<Kind> allowed) {
     EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {
@@ -55,14 +54,16 @@ public record FaultPlanner(
   }
 
   /**
-   * Draws the faults of a cluster with a control plane. A move needs three working groups, so only
-   * a part of the other faults is kept.
+   * Generates the faults for a cluster with a control plane. Only a fraction of the basic faults is
+   * kept, because a slot migration needs three working groups: its source, its destination and the
+   * metadata group.
    */
   public List<Fault> drawWithChanges(Set<Kind> allowed) {
     int keptPercent = 10 * random.nextInt(3);
     List<Fault> faults = new ArrayList<>(draw(allowed));
     faults.removeIf(_ -> random.nextInt(100) >= keptPercent);
-    // Without a change there would be no move for the other faults to hit.
+    // Always add or remove a group, so that there is a slot migration for the other faults to
+    // disrupt.
     Kind first = random.nextBoolean() ? Kind.ADD_GROUP : Kind.REMOVE_GROUP;
     faults.add(new Fault(first, fromMillis + random.nextInt(1_500), 0, 0, 0, random.nextInt(100)));
     for (Kind kind : allowed) {
@@ -77,8 +78,8 @@ public record FaultPlanner(
   }
 
   /**
-   * Draws the faults of a cluster with the planner. Most last longer than its waits, and there are
-   * few enough for it to act between them.
+   * Generates the faults for a cluster with automatic replica placement. Most faults outlast the
+   * placement timeouts, and they are few enough that the cluster can react between them.
    */
   public List<Fault> drawForPlanner(Set<Kind> allowed) {
     int keptPercent = 4 * random.nextInt(3);
@@ -109,7 +110,9 @@ public record FaultPlanner(
     return faults;
   }
 
-  /** Draws the faults that are added to those of another profile when transactions run. */
+  /**
+   * Generates the faults that are added to another profile's faults when clients send transactions.
+   */
   public List<Fault> drawForTransactions() {
     List<Fault> faults = new ArrayList<>();
     for (Kind kind : Kind.values()) {
@@ -124,8 +127,8 @@ public record FaultPlanner(
   }
 
   /**
-   * Draws the faults of a cluster in several sites. One of them takes a site away, often for longer
-   * than all waits of the planner.
+   * Generates the faults for a cluster that spans several sites (data centers). One fault always
+   * makes a site unavailable, often for longer than all placement timeouts.
    */
   public List<Fault> drawForSites(Set<Kind> allowed) {
     List<Fault> faults = new ArrayList<>();
@@ -133,7 +136,8 @@ public record FaultPlanner(
     for (Kind kind : allowed) {
       if (random.nextInt(100) < percent) {
         Fault fault = draw(kind);
-        // The other machines are spares, which are off.
+        // Pick one of the initial nodes, because the other machines are spares that are not
+        // running.
         int node = fault.node() == 0 ? 0 : 1 + fault.node() % topology.firstNodes();
         faults.add(
             new Fault(
@@ -141,11 +145,11 @@ public record FaultPlanner(
       }
     }
     int at = fromMillis + random.nextInt(3_000);
-    // The first site is hit most, because it has the leaders.
+    // Favor the first site, because it hosts the leaders.
     int node = random.nextBoolean() ? 1 : 1 + random.nextInt(topology.zones());
     Kind loss = random.nextBoolean() ? Kind.SITE_CUT : Kind.SITE_DEATH;
     faults.add(new Fault(loss, at, 500 + random.nextInt(toMillis - at - 500), node, 1, 0));
-    // Slots are moving when that happens.
+    // Start a slot migration shortly before the site fails.
     Kind change = random.nextBoolean() ? Kind.ADD_GROUP : Kind.REMOVE_GROUP;
     faults.add(new Fault(change, at - random.nextInt(2_000), 0, 0, 0, 2 * random.nextInt(50)));
     faults.sort(Comparator.comparingInt(Fault::atMillis));
@@ -220,7 +224,7 @@ public record FaultPlanner(
     return new Fault(kind, at, duration, node, group, amount);
   }
 
-  /** From 10 to 5,000 milliseconds, several election timeouts. */
+  /** Returns a log-uniform duration from 10 ms to 5,000 ms, which is several election timeouts. */
   private int duration() {
     return (int) Math.round(Math.pow(10, 1 + 2.7 * random.nextDouble()));
   }

@@ -15,8 +15,8 @@ import dev.flotilla.simulation.world.World;
 import java.util.List;
 
 /**
- * Membership changes by operators. A group has at least three voters and at most as many as there
- * are nodes.
+ * Simulates an operator's manual Raft membership changes. A group keeps at least three voters, and
+ * at most as many as there are nodes.
  */
 record MemberChanges(World world) {
   private static final int MIN_VOTERS = 3;

@@ -12,11 +12,14 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Injects faults and ends them after their duration. */
+/** Injects a simulation run's faults and ends each after its duration, like Jepsen's nemesis. */
 public final class Nemesis {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  /** Short, so that transfers finish before the final check for stable terms. */
+  /**
+   * The maximum timeout of a leadership transfer, short enough that transfers finish before the
+   * final check for stable terms.
+   */
   private static final int MAX_TRANSFER_MILLIS = 800;
 
   private final World world;
@@ -27,9 +30,12 @@ public final class Nemesis {
   private long injected;
 
   /**
-   * @param normalLinks link conditions without faults
+   * Creates the injector.
+   *
+   * @param normalLinks the link conditions without faults
    * @param burst sends many writes through a balancer
-   * @param control null in a cluster without a control plane
+   * @param control the injector of control-plane faults, or null if the cluster has no control
+   *     plane
    */
   public Nemesis(
       World world,
@@ -62,7 +68,6 @@ public final class Nemesis {
     world.trace().note(0, "healed");
   }
 
-  /** The number of injected faults. */
   public long injected() {
     return injected;
   }
@@ -137,8 +142,8 @@ public final class Nemesis {
   }
 
   /**
-   * Damages the host only if no other replica of its groups is damaged. Flotilla guarantees to
-   * recover from one damaged replica per group, not from more.
+   * Corrupts or wipes the host's disk, but only if no other replica of its groups is damaged.
+   * Flotilla guarantees recovery from only one damaged replica per group.
    */
   private void damage(Fault fault, Host host, Runnable damage) {
     boolean othersAreIntact =
@@ -151,7 +156,10 @@ public final class Nemesis {
     }
   }
 
-  /** Whether the group has a settled membership that all its members know. */
+  /**
+   * Returns whether the group has no membership change in progress, and all its members know the
+   * current membership.
+   */
   private boolean isSettled(int group) {
     CoreStatus leader = world.leaderStatus(group);
     if (leader == null || !leader.membershipSettled()) {
@@ -168,7 +176,7 @@ public final class Nemesis {
             });
   }
 
-  /** The fault's node, or for 0 the leader of its group with the newest term. */
+  /** Returns the fault's node or, if the node is 0, the current leader of the fault's group. */
   private Host victim(Fault fault) {
     if (fault.node() != 0) {
       return world.host(fault.node());
@@ -196,7 +204,11 @@ public final class Nemesis {
     later(fault, () -> world.network().join(from, to));
   }
 
-  /** Splits the network in two. The node {@code bridge} reaches both sides; 0 = none does. */
+  /**
+   * Splits the network in two.
+   *
+   * @param bridge the node that still reaches both sides, or 0 for none
+   */
   private void partition(Fault fault, int bridge) {
     List<Integer> endpoints = world.endpoints();
     for (int i = 0; i < endpoints.size(); i++) {

@@ -10,12 +10,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.IntConsumer;
 
-/** Injects the faults that health and the planner are there for. */
+/**
+ * Injects the simulated faults that exercise failure detection and the automatic placement of
+ * replicas and leaders.
+ */
 record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final int STUTTER_PERIOD_MILLIS = 200;
 
-  /** Time for a pause to be recorded before the node stops. */
+  /** The time allowed for a maintenance pause to be recorded before the node is stopped. */
   private static final int MAINTENANCE_DELAY_MILLIS = 300;
 
   void inject(Fault fault, Host host) {
@@ -69,7 +72,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
     }
   }
 
-  /** Sets the fault's amount now, and 0 at its end. */
+  /** Passes the fault's amount to the setter immediately, and 0 when the fault ends. */
   private void during(Fault fault, IntConsumer setter) {
     setter.accept(fault.amount());
     nemesis.later(fault, () -> setter.accept(0));
@@ -112,8 +115,9 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   }
 
   /**
-   * A cluster repairs itself if each group keeps a majority, at most a third of the nodes are gone,
-   * and three are left. A first election needs all founders.
+   * Returns whether the cluster can repair itself after losing the hosts: each group must keep a
+   * majority, at most a third of the nodes may be lost, and three must remain. Each group must also
+   * have a leader, because a group's first election needs all initial members.
    */
   private boolean canDoWithout(List<Host> victims) {
     long nodes =

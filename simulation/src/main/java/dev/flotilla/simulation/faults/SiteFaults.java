@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
 
-/** Cuts, slows and destroys whole sites. */
+/** Injects the simulated faults that partition, slow down or destroy a whole site (data center). */
 record SiteFaults(World world, Operator operator, Nemesis nemesis) {
   void inject(Fault fault, int site) {
     switch (fault.kind()) {
@@ -57,12 +57,16 @@ record SiteFaults(World world, Operator operator, Nemesis nemesis) {
     }
     world.marks().hit(Mark.SITE_DESTROYED);
     victims.forEach(Host::die);
-    // Also after the faults have ended: without these, the groups would stay incomplete.
+    // The spares join even after all faults have ended, because the groups would otherwise stay
+    // under-replicated.
     world.afterMillis(
         fault.forMillis(), () -> spares.subList(0, victims.size()).forEach(Host::join));
   }
 
-  /** The first voters of a run may break the rule, until the planner has moved them. */
+  /**
+   * Returns whether every group has a majority of its voters outside the site. The initial
+   * placement may not satisfy this until automatic placement has corrected it.
+   */
   private boolean hasMajoritiesOutside(int site) {
     return world.groups().stream()
         .map(world::leaderStatus)

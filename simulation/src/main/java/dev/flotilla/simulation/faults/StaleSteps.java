@@ -14,11 +14,16 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Sends sequences of late steps of large transactions, which independent delays would hardly ever
- * produce. An attempt's id selects its sequence. A rollback of the primary lock can come at any
- * time, from a resolver that has aborted an earlier copy of the Begin.
+ * Injects sequences of stale requests into large transactions (multi-step transactions with
+ * two-phase locking), which independent random delays would hardly ever produce. The id of a
+ * transaction attempt selects its sequence.
+ *
+ * <p>A Begin step creates the leased primary lock, which decides the outcome, in the primary slot
+ * ("anchor" on the wire). A rollback of that lock can arrive at any time, from a lock resolver that
+ * has aborted an earlier copy of the Begin.
  */
 record StaleSteps(World world, Consumer<Request> deliver) {
+  /** How long the caller must delay a Commit so that the injected steps arrive first. */
   static final long HEAD_START_NANOS = 8_000_000;
 
   private static final int GAP_MILLIS = 2;
@@ -45,7 +50,7 @@ record StaleSteps(World world, Consumer<Request> deliver) {
     }
   }
 
-  /** Returns whether steps are sent that should arrive before this Commit. */
+  /** Sends the steps that should arrive before this Commit, and returns whether there are any. */
   boolean overtake(Request commit) {
     Attempt attempt =
         Protobufs.parse(Command.parser(), commit.getCommand()).getCommit().getAttempt();
@@ -76,8 +81,8 @@ record StaleSteps(World world, Consumer<Request> deliver) {
     if (Sequence.of(attempt) == Sequence.ROLLBACK_AFTER_COMMIT && step.hasCommit()) {
       send(request, rollback(attempt), 0);
     } else if (Sequence.of(attempt) == Sequence.ECHO && step.getLargeStep().getLeaseMillis() == 0) {
-      // One delay for all steps, because a late Stage or Prepare has an effect only behind a late
-      // Lock.
+      // Use the same delay for all steps of an attempt, because a duplicate Stage or Prepare (which
+      // store the writes) has an effect only after the duplicate Lock.
       double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
       send(request, step, Math.round(StrictMath.pow(MAX_ECHO_MILLIS, exponent)));
     }

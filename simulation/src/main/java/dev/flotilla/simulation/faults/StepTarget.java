@@ -6,9 +6,11 @@ import dev.flotilla.simulation.world.Topology;
 import java.util.List;
 
 /**
- * When in a move a fault strikes, and which group.
+ * Specifies at which step of a move (slot migration) a fault is injected, and into which group: the
+ * source, the target or the metadata group.
  *
- * @param answered whether it strikes after the step's answer, or while the step is on its way
+ * @param answered whether the fault follows the step's response, rather than occurring while the
+ *     request is in flight
  */
 public record StepTarget(Step step, boolean answered, Side side) {
   public enum Side {
@@ -17,13 +19,13 @@ public record StepTarget(Step step, boolean answered, Side side) {
     META
   }
 
-  /** The number of different targets. */
+  /** The number of distinct combinations of step, timing and side. */
   public static final int COUNT = Step.values().length * 2 * Side.values().length;
 
   private static final List<Step> STEPS = List.of(Step.values());
   private static final List<Side> SIDES = List.of(Side.values());
 
-  /** The target that a fault's amount stands for. */
+  /** Decodes the integer parameter of a fault, {@link Fault#amount}. */
   public static StepTarget of(int amount) {
     return new StepTarget(
         STEPS.get(amount / 2 / SIDES.size()),

@@ -21,15 +21,22 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Injects faults into the steps of transactions, between a router and its connections. A step
- * arrives late or twice only if its sender was left in doubt, as on a real connection. Large
- * transactions also meet {@link StaleSteps}.
+ * Injects faults into the steps (requests) of two-phase commit, between a router and its
+ * connections. As on a real connection, a step arrives late or twice only if its sender saw an
+ * unknown outcome. Large transactions, which use two-phase locking over many steps, additionally
+ * get {@link StaleSteps}.
  */
 public final class TxnFaults implements RequestFilter {
-  /** No run writes that much, so a node that always had it never came near its last bytes. */
+  /**
+   * More bytes than any run writes, so a disk that was never limited to less free space cannot have
+   * filled up.
+   */
   public static final long AMPLE_BYTES = 8 << 20;
 
-  /** Longer than the resolver waits. */
+  /**
+   * The maximum delay of a step, which exceeds the time after which the lock resolver aborts a
+   * transaction.
+   */
   private static final int MAX_DELAY_MILLIS = 4_000;
 
   private static final long MAX_READ_DELAY_NANOS = 15_000_000;
@@ -133,7 +140,10 @@ public final class TxnFaults implements RequestFilter {
     strikeBefore(step, false, from, () -> disturb(step, from, request.build(), onAnswer, send));
   }
 
-  /** Lets the sender die or stall, if a fault waits for this moment. */
+  /**
+   * Kills or suspends the sender if a fault is armed for this step, and then runs the continuation
+   * in the sender's process.
+   */
   private void strikeBefore(TxnStep step, boolean answered, RouterProcess sender, Runnable goOn) {
     Armed due =
         armed.stream()
@@ -147,7 +157,7 @@ public final class TxnFaults implements RequestFilter {
     armed.remove(due);
     boolean dies = due.fault.kind() == Kind.COORDINATOR_DIES;
     world.marks().hit(dies ? step.death : Mark.COORDINATOR_STALLED);
-    // No process may end inside one of its own callbacks.
+    // Use a separate event, because a process must not be killed inside its own callback.
     world
         .timeline()
         .after(
@@ -183,7 +193,8 @@ public final class TxnFaults implements RequestFilter {
     if (step.resolves() && heldNanos > 0) {
       from.after(heldNanos, () -> send.accept(onReply));
     } else if (step == TxnStep.SNAPSHOT && troublePercent > 0) {
-      // Only a snapshot whose reads are apart can see half a transaction.
+      // Spread out the per-group reads of a snapshot, because only then could it see a partial
+      // transaction.
       from.after(random.nextLong(MAX_READ_DELAY_NANOS), () -> send.accept(onReply));
     } else if (step == TxnStep.LARGE_COMMIT && troublePercent > 0 && stale.overtake(request)) {
       from.after(StaleSteps.HEAD_START_NANOS, () -> send.accept(onReply));
@@ -205,7 +216,10 @@ public final class TxnFaults implements RequestFilter {
     onReply.accept(IN_DOUBT);
   }
 
-  /** It goes to the group that it was meant for, whoever leads that group by now. */
+  /**
+   * Delivers a delayed copy of a request to the current leader of the group that it was addressed
+   * to.
+   */
   private void arriveLate(Request request) {
     Host leader = world.leader(request.getGroup());
     if (!healed && leader != null) {
@@ -215,7 +229,10 @@ public final class TxnFaults implements RequestFilter {
     }
   }
 
-  /** Most are a few milliseconds, about as long as a transaction. */
+  /**
+   * Returns a random delay. Most delays are a few milliseconds, about the duration of a
+   * transaction.
+   */
   private long delayMillis() {
     return Math.round(StrictMath.pow(MAX_DELAY_MILLIS, StrictMath.pow(random.nextDouble(), 2)));
   }

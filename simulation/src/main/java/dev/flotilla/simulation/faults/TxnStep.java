@@ -10,7 +10,11 @@ import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The steps of a transaction at which a fault can strike. */
+/**
+ * The steps of a transaction at which the simulator can inject a fault. In two-phase commit,
+ * Prepare locks keys, Commit stores the decision, Resolve applies or drops the locks, and Forget
+ * deletes the decision. Snapshot is a read-only transaction's read.
+ */
 public enum TxnStep {
   PREPARE(Mark.DIED_AT_PREPARE),
   COMMIT(Mark.DIED_AT_COMMIT),
@@ -18,9 +22,10 @@ public enum TxnStep {
   FORGET(Mark.DIED_AT_FORGET),
   ABORT(Mark.DIED_AT_ABORT),
   SNAPSHOT(Mark.DIED_AT_SNAPSHOT),
-  /** Begin or Renew. */
+  /** A large transaction's Begin or Renew, which creates or extends its lease. */
   LEASE(Mark.DIED_AT_LEASE),
   LOCK(Mark.DIED_AT_LOCK),
+  /** A large transaction stores a collection's new pages before it commits. */
   STAGE(Mark.DIED_AT_STAGE),
   LARGE_PREPARE(Mark.DIED_AT_LARGE_PREPARE),
   LARGE_COMMIT(Mark.DIED_AT_LARGE_COMMIT),
@@ -28,10 +33,15 @@ public enum TxnStep {
 
   public static final List<TxnStep> ORDINARY = List.copyOf(EnumSet.range(PREPARE, SNAPSHOT));
 
-  /** The steps of large transactions. */
+  /**
+   * The steps of large transactions, which do not fit in one log entry and use two-phase locking.
+   */
   public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE_RESOLVE));
 
-  /** The amounts of a fault: each ordinary step before it is sent, and when its answer arrives. */
+  /**
+   * The number of {@link Fault#amount} values that encode an ordinary step. Each step has two:
+   * before its request is sent, and when its response arrives.
+   */
   public static final int AMOUNTS = 2 * ORDINARY.size();
 
   final Mark death;
@@ -48,12 +58,17 @@ public enum TxnStep {
     return this == RESOLVE || this == LARGE_RESOLVE;
   }
 
-  /** Whether it removes locks or decisions, or is needed for that. */
+  /**
+   * Returns whether this step removes locks or decisions, or is a prerequisite for removing them.
+   */
   boolean endsAttempt() {
     return resolves() || this == FORGET || this == ABORT;
   }
 
-  /** Null for another request to a group of sharded keys. */
+  /**
+   * Returns the step that a request to the sharded store performs, or null if the request is not
+   * part of a transaction.
+   */
   static @Nullable TxnStep of(RequestOrBuilder request) {
     if (request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL) {
       return null;

@@ -1,4 +1,7 @@
-/** Faults as data, drawn before the run, so that the list of a failing run can be shrunk. */
+/**
+ * Fault injection for the simulator. Faults are plain data, generated before the run, so that the
+ * fault list of a failing run can be minimized.
+ */
 @NullMarked
 package dev.flotilla.simulation.faults;
 

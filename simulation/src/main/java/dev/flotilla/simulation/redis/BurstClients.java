@@ -8,21 +8,28 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Many clients that write through one balancer at the same instant, so that their batches share
- * transactions and wait for a group commit. Each increments two counters of its own, so a reply
- * shows whether a write was lost or repeated.
+ * Simulates many Redis clients that write through one balancer at the same instant, so that the
+ * balancer combines their writes into shared transactions and group commits. Each client increments
+ * two private counters, so a reply reveals a lost or duplicated write.
  */
 final class BurstClients {
-  /** Well above the number of writes in flight at which a group commit begins to wait. */
+  /**
+   * The number of clients, well above the number of in-flight writes at which group commit starts
+   * to delay writes.
+   */
   private static final int CLIENTS = 40;
 
   /**
-   * A balancer to which the clients return has stale records, which fail validation. That must be
-   * rare, because it stops the sharing for a while.
+   * The number of bursts before the clients switch balancers. The next balancer has stale cached
+   * records, which fail validation and temporarily disable transaction sharing, so switches must be
+   * rare.
    */
   private static final int BURSTS_PER_BALANCER = 40;
 
-  /** A few refusals in a run, because each suspends the sharing. */
+  /**
+   * The mean number of increments per injected rejection. A run has only a few, because each
+   * temporarily disables transaction sharing.
+   */
   private static final int INCREMENTS_PER_REFUSAL = 2_000;
 
   private static final long REFUSAL_NANOS = 5_000_000;
@@ -44,7 +51,7 @@ final class BurstClients {
     return clients.stream().noneMatch(client -> client.isBusy);
   }
 
-  /** Has each idle client send a MULTI or a pipeline. */
+  /** Makes each idle client send a MULTI or a pipeline. */
   void begin() {
     while (clients.size() < CLIENTS) {
       clients.add(new Client());
@@ -67,7 +74,8 @@ final class BurstClients {
     private boolean isBusy;
 
     void send(SimulatedPort port) {
-      // A MULTI waits for an unknown outcome, whereas a pipeline reports it.
+      // A MULTI waits until an unknown outcome is resolved, whereas a pipeline reports it to the
+      // client.
       boolean isMulti = random.nextBoolean();
       List<String> lines =
           isMulti
@@ -93,7 +101,7 @@ final class BurstClients {
     }
   }
 
-  /** An error stands for both commands. */
+  /** Splits an EXEC reply into the results of the two commands. An error applies to both. */
   private static List<String> resultsOfExec(String reply) {
     return reply.startsWith("[")
         ? List.of(reply.substring(1, reply.length() - 1).split(", ", -1))
@@ -104,7 +112,10 @@ final class BurstClients {
     private String key = newKey();
     private long value;
 
-    /** Returns the command. Sometimes the balancer will briefly refuse any transaction with it. */
+    /**
+     * Returns the INCR command, and occasionally makes the balancer briefly reject all writes of
+     * the key.
+     */
     String increment(SimulatedPort port) {
       if (random.nextInt(INCREMENTS_PER_REFUSAL) == 0) {
         port.refuseWrites(key, REFUSAL_NANOS);
@@ -124,7 +135,10 @@ final class BurstClients {
       }
     }
 
-    /** A write with an unknown outcome may take effect at any later time. */
+    /**
+     * Switches to a new key, because a write with an unknown outcome may take effect at any later
+     * time.
+     */
     void abandonKey() {
       key = newKey();
       value = 0;

@@ -17,8 +17,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Connections that last, most of them at the port whose reads may be a moment old. Their keys only
- * count upwards, so each reply shows how old it is.
+ * Checks bounded staleness, monotonic reads and read-your-writes on long-lived simulated Redis
+ * connections. Most connections use the balancer's port for stale reads. The keys are counters that
+ * only increase, so each reply reveals how stale it is.
  */
 final class CounterSessions {
   private static final long BOUND_NANOS = 100_000_000;
@@ -26,23 +27,31 @@ final class CounterSessions {
   private static final int COUNTERS = 4;
   private static final int MAX_PAUSE_MILLIS = 60;
 
-  /** It may write, and so runs on a guess, but writes nothing. */
+  /**
+   * A script that only reads. Because a script could write, the balancer runs it speculatively on
+   * an unconfirmed cached record.
+   */
   private static final String PEEK = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
 
-  /** No cache takes its key, so the reads of its pipeline go to the leaders. */
+  /**
+   * A read whose key is too long to be cached, which sends all reads of its pipeline to the
+   * leaders.
+   */
   private static final String TOO_LONG = "GET " + "x".repeat(5_000);
 
   private enum Promise {
     STALE,
     FRESH,
-    /** It is fresh, and no other reply has the same value. */
+    /** The value is up to date, and no other increment returns the same value. */
     INCREMENT
   }
 
   private static final class Counter {
     final String key;
 
-    /** The highest value that any client had been told, from each time on. */
+    /**
+     * The highest value returned to any client, keyed by the time at which it was first returned.
+     */
     final NavigableMap<Long, Long> told = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
     final Set<Long> increments = new TreeSet<>();
@@ -64,7 +73,9 @@ final class CounterSessions {
   private int keys;
 
   /**
-   * @param connect takes whether reads may be stale
+   * Creates the workload.
+   *
+   * @param connect opens a connection; its argument says whether reads may be stale
    */
   CounterSessions(
       World world, SplittableRandom random, Function<Boolean, SimulatedPort.Link> connect) {
@@ -82,7 +93,7 @@ final class CounterSessions {
     return sessions.stream().allMatch(session -> session.open == 0);
   }
 
-  /** Gives one connection something to do, unless it is busy. */
+  /** Starts an operation on a random connection, unless that connection is busy. */
   void begin() {
     sessions.removeIf(session -> session.hasFailed && session.open == 0);
     if (sessions.size() < SESSIONS) {
@@ -103,12 +114,18 @@ final class CounterSessions {
     private final Promise reads;
     private final Map<String, Long> seen = new TreeMap<>();
 
-    /** Only this connection writes it, so it needs no read to count. */
+    /**
+     * A counter that only this connection writes, so the connection can increment it without
+     * reading it.
+     */
     private final Counter own = newCounter();
 
     private int open;
 
-    /** It then ends, because a write in doubt may come later. */
+    /**
+     * Whether a command has failed. The session is then discarded, because a write with an unknown
+     * outcome may still take effect.
+     */
     private boolean hasFailed;
 
     Session(boolean readsStale) {
@@ -183,7 +200,7 @@ final class CounterSessions {
           });
     }
 
-    /** The last reply has the values of the counters. */
+    /** Sends the commands, and checks the counter values in the last reply. */
     private void ask(List<String> lines, List<Counter> counters, Promise promise, Runnable next) {
       long began = world.timeline().nowNanos();
       send(

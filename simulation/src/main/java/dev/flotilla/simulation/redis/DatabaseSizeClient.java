@@ -7,8 +7,9 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * The only client of one database. It creates keys and flushes them, one command at a time, so it
- * knows what DBSIZE must answer. Only a command with an unknown outcome widens that to a range.
+ * A simulated client that checks DBSIZE. As the only client of one Redis database, it creates and
+ * flushes keys one command at a time, and so knows the exact size. Only a command with an unknown
+ * outcome widens the expected size to a range.
  */
 final class DatabaseSizeClient {
   private static final String SELECT = "SELECT 12";

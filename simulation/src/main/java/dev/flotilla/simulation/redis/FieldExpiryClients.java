@@ -22,8 +22,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Clients of hashes whose fields expire. Each field is written once, so one that a reply has shown
- * to be gone must stay gone. The hashes change over time, and nobody reads the earlier ones again.
+ * Simulated Redis clients that check the expiry of hash fields. Each field is written only once, so
+ * a field that a reply has shown to be expired must never reappear. The clients keep moving on to
+ * new hashes, and never read the old ones again.
  */
 final class FieldExpiryClients {
   private static final int MAX_OPEN = 6;
@@ -36,7 +37,7 @@ final class FieldExpiryClients {
     final String name;
     long deadlineMillis;
 
-    // When a reply first showed that the field was written, and that it was gone.
+    // The times at which a reply first showed the field as written, and as expired.
     long writtenNanos = NEVER;
     long goneNanos = NEVER;
 
@@ -47,7 +48,10 @@ final class FieldExpiryClients {
   }
 
   /**
-   * @param mayPersist false for a hash that must end with its last field
+   * A hash and all fields written to it.
+   *
+   * @param mayPersist whether clients may remove a field's TTL; if false, the key must expire with
+   *     its last field
    */
   private record Hash(String key, boolean mayPersist, List<Field> fields) {}
 
@@ -122,7 +126,8 @@ final class FieldExpiryClients {
   }
 
   /**
-   * Races with the field's expiry. If the command succeeds, nobody may have seen the field gone.
+   * Extends or removes a field's TTL, racing with its expiry. If the command succeeds, no client
+   * may have seen the field as expired.
    */
   private void prolong(Hash hash, Field field) {
     long deadline =
@@ -142,7 +147,10 @@ final class FieldExpiryClients {
         command + " FIELDS 1 " + field.name);
   }
 
-  /** The copy may be in a group whose clock is behind, where no expired field may return either. */
+  /**
+   * Copies the hash and reads the copy. No expired field may reappear, even if the copy is in a
+   * group whose clock is behind.
+   */
   private void readCopy(Hash hash) {
     String copy = "copied:" + random.nextInt(8);
     long began = now();
@@ -168,7 +176,10 @@ final class FieldExpiryClients {
         "EXEC");
   }
 
-  /** Checks the last three replies of a MULTI: whether anything exists, HLEN and HGETALL. */
+  /**
+   * Checks that the last three replies of a MULTI (an existence test, HLEN and HGETALL) agree, and
+   * returns the field names.
+   */
   private static List<String> checkCounts(String reply) {
     Matcher replies = COUNTED.matcher(reply);
     if (!replies.matches()
@@ -203,7 +214,10 @@ final class FieldExpiryClients {
     }
   }
 
-  /** A group's clock also follows its leader's monotonic clock, which may run a little fast. */
+  /**
+   * Returns an upper bound for all groups' clocks. The bound includes a margin, because a group's
+   * clock also follows its leader's monotonic clock, which may run slightly fast.
+   */
   private long latestClockMillis() {
     return world.hosts().stream()
             .mapToLong(host -> host.clock().latestWallMillis())
@@ -212,7 +226,10 @@ final class FieldExpiryClients {
         + now() / 10_000_000;
   }
 
-  /** Names the hashes that still store fields with a deadline. All deadlines are near. */
+  /**
+   * Describes the hashes that still store fields with a TTL. All TTLs are short, so such fields
+   * must be deleted soon.
+   */
   Stream<String> unreclaimed(List<StateMachine> leaders) {
     if (!hashes.isEmpty()) {
       ports.forEach(SimulatedPort::reclaimFields);

@@ -10,14 +10,18 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Checks progress in a run without faults. Small commands write a few keys without a pause, and
- * each balancer runs large jobs on the same keys. Every large job must succeed soon, and so must
- * the writes of another key.
+ * Checks that large jobs (Redis commands that run as multi-step transactions with two-phase
+ * locking) neither starve nor deadlock in a simulation without faults. Small commands continuously
+ * write a few keys, while each balancer runs large jobs on the same keys. Every large job must
+ * succeed within a time limit, and so must writes to an unrelated key.
  */
 final class HotKeyClients {
   private static final int WRITERS = 4;
 
-  /** Less than the resolver's timeout, so the resolver cannot hide a deadlock. */
+  /**
+   * The time limit for a large job. Shorter than the timeout after which abandoned locks are
+   * released, so that lock cleanup cannot hide a deadlock.
+   */
   private static final int JOB_MILLIS = 1_500;
 
   private static final int OTHER_KEY_MILLIS = 100;
@@ -40,7 +44,10 @@ final class HotKeyClients {
     return open == 0 && writers == 0;
   }
 
-  /** Starts a round, unless one is under way. The writers go on until its jobs have ended. */
+  /**
+   * Starts a round, unless one is in progress. The small writes continue until the round's jobs
+   * have finished.
+   */
   void begin() {
     if (!isIdle() || world.groups().stream().anyMatch(group -> world.leader(group) == null)) {
       return;
@@ -59,13 +66,16 @@ final class HotKeyClients {
       require(port, job, JOB_MILLIS, "a large job finishes under constant writes");
       require(port, List.of("INCR cold"), OTHER_KEY_MILLIS, "a large job delays no other key");
     }
-    // Jobs of a round without writers read what the jobs before them have written.
+    // Every third round has no small writes, so that its jobs read what earlier jobs have written.
     for (writers = 0; writers < WRITERS && rounds % 3 != 0; writers++) {
       write(ports.get(writers % ports.size()), prefix);
     }
   }
 
-  /** A client that always times out first must still get its work done. */
+  /**
+   * Closes a connection during a large job, and checks that the job still completes. Otherwise a
+   * client with a short timeout could never make progress.
+   */
   private void abandon(SimulatedPort port, String prefix) {
     SimulatedPort.Link link = port.connectForLong(false);
     open++;

@@ -18,11 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Gives some requests only a few milliseconds. Within the engine's own timeout, the router settles
- * almost every doubt, so that a run would have hardly any unknown outcome.
+ * A router decorator that shortens the timeout of some requests to a few milliseconds, and rejects
+ * writes of selected keys. With the Redis engine's normal timeout, the router's retries resolve
+ * almost every request, so a simulation would hardly ever see an unknown outcome.
  *
- * @param hastyPercent the share of such requests
- * @param unavailable stored keys whose writes fail as if their group had no leader
+ * @param hastyPercent the percentage of requests that get a short timeout
+ * @param unavailable the stored keys whose writes fail as if their group had no leader
+ * @param onLargeStep observes each request of a large transaction, which uses two-phase locking
+ *     under a lease
  */
 record ImpatientRouter(
     KvService router,
@@ -67,7 +70,10 @@ record ImpatientRouter(
         : router.executeAll(requests, shortened(options));
   }
 
-  /** Also cuts the leases of half of the large attempts short, as a wrong clock would. */
+  /**
+   * Sends a step of a large transaction, and shortens half of the requested leases, as a wrong
+   * clock would.
+   */
   @Override
   public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     onLargeStep.accept(step);

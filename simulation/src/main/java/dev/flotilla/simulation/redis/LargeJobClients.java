@@ -18,11 +18,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Observes large transactions in ways that a {@link Shelf} cannot: through listings, counts and
- * keys that expire. Each experiment has new keys, one large job, and a reader that polls meanwhile.
+ * Simulated clients that check the atomicity of large jobs (Redis commands that run as multi-step
+ * transactions with two-phase locking) through KEYS, DBSIZE and expiring keys, which the
+ * linearizability check does not cover. Each experiment uses new keys, one large job, and a reader
+ * that polls concurrently.
  */
 final class LargeJobClients {
-  /** A job that writes so many keys is large in every run. */
+  /** The number of keys that a job writes, which makes the job large under every run's limits. */
   static final int KEYS = 7;
 
   private static final int COUNTED_DATABASE = 13;
@@ -41,7 +43,9 @@ final class LargeJobClients {
   private int experiments;
   private int open;
 
-  /** The keys of {@link #COUNTED_DATABASE} that are known to exist. Nobody deletes them. */
+  /**
+   * The number of keys known to exist in {@link #COUNTED_DATABASE}, where no key is ever deleted.
+   */
   private int knownKeys;
 
   LargeJobClients(World world, SplittableRandom random, Supplier<SimulatedPort> ports) {
@@ -66,7 +70,10 @@ final class LargeJobClients {
     }
   }
 
-  /** Each job must be stored whole or not at all. The groups must have no locks. */
+  /**
+   * Checks that each job's writes are stored completely or not at all. The groups must have no
+   * locks.
+   */
   void checkStored(Collection<StateMachine> groups, String where) {
     for (Map.Entry<String, Integer> job : databases.entrySet()) {
       String prefix = job.getKey();
@@ -93,7 +100,7 @@ final class LargeJobClients {
         .collect(Collectors.joining("", "MSET", ""));
   }
 
-  /** Two jobs race to create the keys. The loser's transaction ends without a write. */
+  /** Starts two jobs that race to create the keys. The loser's transaction ends without a write. */
   private void createOnce(String prefix) {
     databases.put(prefix, COUNTED_DATABASE);
     List<String> replies = new ArrayList<>();
@@ -110,9 +117,12 @@ final class LargeJobClients {
     }
   }
 
-  /** As soon as one key can be read, every read, listing and count must have them all. */
+  /**
+   * Polls until one key is visible, and then checks that reads, KEYS and DBSIZE include all keys of
+   * the job.
+   */
   private void countOnceVisible(String prefix, int polls) {
-    // The MGET brings all keys into a cache.
+    // The MGET loads all keys into a balancer's cache.
 
     ask(
         COUNTED_DATABASE,
@@ -155,7 +165,7 @@ final class LargeJobClients {
         });
   }
 
-  /** A large job removes the TTL of a key at about the time at which the key expires. */
+  /** An experiment in which a large job removes a key's TTL at about the time the key expires. */
   private final class Rescue {
     private final String prefix;
     private final String key;
@@ -218,7 +228,10 @@ final class LargeJobClients {
     }
   }
 
-  /** A late copy of a job's steps must not write the key a second time. */
+  /**
+   * Overwrites a key that a job wrote, and checks on an earlier such key that no delayed duplicate
+   * of the job's requests has restored the job's value.
+   */
   private void overwrite(String key) {
     ask(
         EXPIRING_DATABASE,
@@ -241,7 +254,9 @@ final class LargeJobClients {
     }
   }
 
-  /** Backs off slowly, because most jobs take a few milliseconds. */
+  /**
+   * Schedules the next poll. The backoff grows slowly, because most jobs take a few milliseconds.
+   */
   private void later(int polls, Runnable task) {
     open++;
     world.afterMillis(

@@ -18,16 +18,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Connections that subscribe and track keys, and the writers that they must hear of. Each
- * <i>item</i> of news is one transaction, which creates a key of its own and may publish that key's
- * name.
+ * Checks Pub/Sub, keyspace notifications and client-side caching (CLIENT TRACKING) with simulated
+ * Redis listeners and writers. Each <i>item</i> is one transaction that creates a unique key and
+ * may publish that key's name.
  */
 final class ListeningSessions {
 
   private static final int LISTENERS = 3;
   private static final int MAX_OPEN = 8;
 
-  /** A listener reads so many of the keys that are created next. */
+  /** The number of not yet created keys among which a listener picks one to read and track. */
   private static final int READ_AHEAD = 6;
 
   private static final EventFlags FLAGS = Objects.requireNonNull(EventFlags.parse("Es"));
@@ -57,7 +57,9 @@ final class ListeningSessions {
   private int open;
 
   /**
-   * @param ports always those of the running balancers
+   * Creates the workload.
+   *
+   * @param ports a live view of the running balancers' Redis servers
    */
   ListeningSessions(World world, SplittableRandom random, List<SimulatedPort> ports) {
     this.world = world;
@@ -123,7 +125,10 @@ final class ListeningSessions {
         });
   }
 
-  /** A broken connection gives TIMEOUT. */
+  /**
+   * Sends the commands and passes on the last reply. A broken connection is reported as a TIMEOUT
+   * error.
+   */
   private void send(SimulatedPort.Link link, List<String> lines, Consumer<String> onLastReply) {
     open++;
     link.send(
@@ -141,10 +146,12 @@ final class ListeningSessions {
     private final SimulatedPort.Link link;
     private final Map<String, Long> subscribedNanos = new TreeMap<>();
 
-    /** Each as its channel, a blank and its key. */
+    /** The received messages, each as the channel and the key separated by a space. */
     private final Set<String> heard = new TreeSet<>();
 
-    /** The items whose keys it has found absent, and has not been told to forget. */
+    /**
+     * The items that this listener has cached as absent, and for which no invalidation has arrived.
+     */
     private final Set<Integer> copies = new TreeSet<>();
 
     private int handled;
@@ -188,7 +195,10 @@ final class ListeningSessions {
           });
     }
 
-    /** While it waits for a reply, what may have followed that must wait too. */
+    /**
+     * Processes the received pushes, unless a reply is pending. A push may have been sent after
+     * that reply, and must then be processed after it.
+     */
     void hearAll() {
       hearUpTo(isBusy ? handled : link.pushes.size());
     }
@@ -218,7 +228,7 @@ final class ListeningSessions {
       if (item.isRefused || !item.channels.contains(channel) || !heard.add(message)) {
         throw new Violation("a message comes once, and only if it was published", message);
       }
-      // The events of different keys have no order.
+      // Keyspace notifications for different keys are unordered.
       List<String> overtaken =
           channel.equals(KEY_EVENTS) ? List.of() : owed(channel, item.beganNanos).toList();
       if (!overtaken.isEmpty()) {
@@ -226,7 +236,10 @@ final class ListeningSessions {
       }
     }
 
-    /** The messages since its subscription that were answered before then, and have not come. */
+    /**
+     * Returns the messages that were published after the subscription and acknowledged before the
+     * given time, but have not arrived.
+     */
     private Stream<String> owed(String channel, long nanos) {
       long since = subscribedNanos.getOrDefault(channel, Long.MAX_VALUE);
       return items.stream()

@@ -11,21 +11,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for an order of a shelf's steps in which the model gives all their replies. The order
- * must keep to real time and to pipelines. A step without a reply may be anywhere after its start,
- * or nowhere.
+ * Checks a history of Redis operations for linearizability, by a memoized backtracking search in
+ * the style of Wing and Gong. Looks for a total order of the steps (commands, MULTIs or scripts)
+ * that respects real time and pipeline order, and in which {@link RedisModel} produces every
+ * recorded reply. A step without a reply may take effect at any time after its start, or never.
  */
 final class OrderSearch {
   private static final int MAX_TRIES = 3_000_000;
 
   private record Visit(BitSet placed, RedisModel model) {}
 
-  /** Those with a reply come first, because most histories do not need the others. */
+  /**
+   * All steps. Steps with a reply come first, because most histories can be linearized without the
+   * others.
+   */
   private final List<Sent> steps = new ArrayList<>();
 
   private final int answered;
 
-  /** For each step, the answered ones that must come before it. */
+  /** The completed steps that must precede each step. */
   private final List<BitSet> earlier = new ArrayList<>();
 
   private final Set<Visit> visited = new LinkedHashSet<>();
@@ -69,7 +73,8 @@ final class OrderSearch {
     for (int step : candidates) {
       Visit next = writes(step) ? null : place(visit, step);
       if (next != null) {
-        return completes(next); // A read that fits now takes no choice away.
+        // A matching read does not change the state, so no backtracking is needed.
+        return completes(next);
       }
     }
     for (int step : candidates) {
@@ -96,7 +101,10 @@ final class OrderSearch {
     return unplaced.stream().filter(i -> !earlier.get(i).intersects(unplaced)).boxed().toList();
   }
 
-  /** Null if the model gives another reply, or if a step without one would change nothing. */
+  /**
+   * Appends a step to the order. Returns null if the model gives a different reply, or if a step
+   * without a reply would change nothing.
+   */
   private @Nullable Visit place(Visit visit, int step) {
     if (++tries > MAX_TRIES) {
       throw new Violation("a history can be checked", "no order was found for " + steps);

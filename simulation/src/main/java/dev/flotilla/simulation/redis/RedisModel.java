@@ -9,10 +9,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one Redis would hold for a few keys. It shares no code with the engine.
+ * A sequential reference model of Redis for a few keys, which shares no code with the production
+ * engine.
  *
- * @param keys a string is a list of one element. A hash has {@code field=value}, and a set its
- *     members in order. Those of a sorted set sort as their scores do. No list is empty.
+ * @param keys each key's value as a non-empty list. A string has one element, a hash has {@code
+ *     field=value} entries, and a set has its members in sorted order. The members of a sorted set
+ *     are named so that they sort by score.
  */
 record RedisModel(TreeMap<String, List<String>> keys) {
   RedisModel() {
@@ -27,7 +29,9 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     return keys.getOrDefault(key, List.of());
   }
 
-  /** Returns the new size. */
+  /**
+   * Replaces the key's elements, or deletes the key if there are none, and returns the new size.
+   */
   int store(String key, List<String> elements) {
     if (elements.isEmpty()) {
       keys.remove(key);
@@ -95,7 +99,7 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     return "OK";
   }
 
-  /** Returns how many are new. */
+  /** Adds members in sorted order, and returns how many are new. */
   int addSorted(String key, List<String> members) {
     TreeSet<String> all = new TreeSet<>(elements(key));
     int before = all.size();
@@ -103,7 +107,7 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     return store(key, List.copyOf(all)) - before;
   }
 
-  /** Returns how many were there. */
+  /** Removes members, and returns how many were present. */
   int removeMembers(String key, List<String> members) {
     List<String> all = elements(key);
     return all.size() - store(key, all.stream().filter(it -> !members.contains(it)).toList());
@@ -123,7 +127,7 @@ record RedisModel(TreeMap<String, List<String>> keys) {
     return all.size() - store(key, all.stream().filter(it -> !it.startsWith(name + "=")).toList());
   }
 
-  /** Returns 1 if the field is new. */
+  /** Sets a hash field, and returns 1 if the field is new or 0 otherwise. */
   int putField(String key, String name, String value) {
     int removed = removeField(key, name);
     return addSorted(key, List.of(name + "=" + value)) - removed;

@@ -6,11 +6,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must take effect at one instant: a command, a MULTI or a script.
+ * An atomic operation of a simulated Redis client: a command, a MULTI or a script.
  *
- * @param lines the reply to the last is the step's
- * @param effect changes the model, and returns what prints as the reply
- * @param keys those that a plain read looks at, or that any other step certainly writes
+ * @param lines the commands to send; the reply to the last one is the step's reply
+ * @param effect applies the step to the reference model, and returns an object whose string form is
+ *     the expected reply
+ * @param keys the keys that a plain read accesses, or that any other step is certain to write
  */
 record RedisStep(
     Kind kind,
@@ -26,7 +27,10 @@ record RedisStep(
     WRITE
   }
 
-  /** A plain read may overtake the earlier steps of its pipeline, except writes of its keys. */
+  /**
+   * Returns whether this step must take effect after an earlier step of its pipeline. Only a plain
+   * read may overtake, and neither another plain read nor a write of its keys.
+   */
   boolean mustFollow(RedisStep earlier) {
     return kind != Kind.PLAIN_READ
         || earlier.kind == Kind.PLAIN_READ

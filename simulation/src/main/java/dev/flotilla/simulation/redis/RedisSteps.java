@@ -11,17 +11,22 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Draws steps on the keys of a {@link Shelf}. No value is written twice. */
+/**
+ * Generates random steps (commands, MULTIs and scripts) on the keys of a {@link Shelf}, each with
+ * its effect on the reference model. No value is written twice. In the command text, {@code ^}
+ * stands for a space, and an argument starting with {@code ~} is padded so that a few elements fill
+ * a page of a collection's B+tree.
+ */
 final class RedisSteps {
-  /** So many that they do not fit into the root of a hash or a set. */
+  /** The number of distinct hash fields or set members, which is more than fit in the root page. */
   private static final int FIELDS = 28;
 
   private static final List<String> GROUPS = List.of("g", "g", "g", "h");
 
-  /** Their padding gives the trees of a group several pages. */
+  /** The consumer names, padded so that a consumer group's B+trees have several pages. */
   private static final List<String> CONSUMERS = List.of("~a", "~b", "~c", "~d", "~e", "~f");
 
-  // The scripts declare no keys, so their lanes know nothing of each other.
+  // The scripts declare no keys, so the balancer cannot order conflicting scripts in advance.
   private static final String COPY =
       "local^seen=redis.call('GET',ARGV[1])^redis.call('SET',ARGV[2],ARGV[3])^return^seen";
   private static final String FILE =
@@ -61,7 +66,7 @@ final class RedisSteps {
     return "f" + random.nextInt(FIELDS);
   }
 
-  /** Gives each collection several pages. */
+  /** Returns a step that fills each collection with several pages of elements. */
   RedisStep fill(Shelf shelf) {
     List<RedisStep> steps =
         new ArrayList<>(
@@ -78,7 +83,10 @@ final class RedisSteps {
     return multi(steps);
   }
 
-  /** A list that soon expires with its parts. No other step looks at it. */
+  /**
+   * Returns commands that create a multi-page list with a short TTL. No other step accesses this
+   * list.
+   */
   List<String> expiringList(Shelf shelf) {
     return List.of(
         "MULTI",
@@ -100,7 +108,7 @@ final class RedisSteps {
     };
   }
 
-  /** Draws a step with many keys or pages. */
+  /** Generates a step that touches many keys or pages. */
   RedisStep drawLarge(Shelf shelf) {
     List<String> lists = random.nextBoolean() ? shelf.lists : shelf.lists.reversed();
     String from = lists.getFirst();
@@ -123,7 +131,10 @@ final class RedisSteps {
     };
   }
 
-  /** Makes the strings equal. If another client is faster, its large transaction has no write. */
+  /**
+   * Returns a script that sets all strings to one value unless they are already equal. If another
+   * client gets there first, the script's transaction ends without a write.
+   */
   private RedisStep equalize(Shelf shelf) {
     String value = value();
     return write(
@@ -137,7 +148,7 @@ final class RedisSteps {
         });
   }
 
-  /** One whose time runs out has found the list empty at some instant. */
+  /** Returns a BLPOP. A timeout is modeled as finding the list empty at some instant. */
   private static RedisStep blockingPop(String list) {
     return write(
         "BLPOP " + list + " 0.1",

@@ -7,15 +7,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Short text for commands and replies. A word that begins with {@code ~} is sent with padding, so
- * that a few elements fill a page.
+ * A compact text notation for the Redis commands and replies of simulated clients. An argument that
+ * begins with {@code ~} is sent with padding, so that a few elements fill a page of a collection's
+ * B+tree.
  */
 final class RedisText {
   private static final String PADDING = ".".repeat(400);
 
   private RedisText() {}
 
-  /** Words are parted by spaces. Within a word, {@code ^} stands for a space. */
+  /** Splits a line into arguments at spaces. Within an argument, {@code ^} stands for a space. */
   static List<ByteString> command(String line) {
     return Stream.of(line.split(" ", -1))
         .map(word -> word.startsWith("~") ? word + PADDING : word.replace('^', ' '))
@@ -33,7 +34,10 @@ final class RedisText {
         : "damaged " + text;
   }
 
-  /** As Java prints the model's values and lists. */
+  /**
+   * Formats a reply to match the {@code toString} form of the values and lists of {@link
+   * RedisModel}.
+   */
   static String of(Reply reply) {
     return switch (Reply.in(RespVersion.RESP2, reply)) {
       case Reply.Status status -> status.text().toStringUtf8();

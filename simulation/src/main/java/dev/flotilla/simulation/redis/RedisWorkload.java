@@ -22,12 +22,20 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Sends pipelines, MULTIs and scripts through all balancers, and checks what becomes of them. */
+/**
+ * The Redis clients of a simulation run. Sends steps (commands, MULTIs and scripts) in pipelines
+ * through all balancers, and checks the replies and the stored data. A large job is a command that
+ * runs as a multi-step transaction with two-phase locking, and a part is a sub-record of a key,
+ * such as a page of a collection's B+tree.
+ */
 public final class RedisWorkload {
-  /** A hash keeps half of this in its root. */
+  /** The maximum size of a stored value. The root page of a hash holds up to half this size. */
   public static final int MAX_VALUE_BYTES = 16 << 10;
 
-  /** Clients do not wait for each other, or a few faults would end the load. */
+  /**
+   * The limit on concurrent pipelines. New pipelines do not wait for earlier ones, because a few
+   * faults would otherwise stall the whole workload.
+   */
   private static final int MAX_CONNECTIONS = 40;
 
   private static final int MAX_PIPELINE = 4;
@@ -72,12 +80,15 @@ public final class RedisWorkload {
     this.bursts = new BurstClients(world, world.randomStream(26_108, 0), ports);
   }
 
-  /** Has all reads go to the leaders. Call it before the first. */
+  /** Sends all reads to the leaders instead of the cache. Must be called before the first read. */
   public void readOrdinarily() {
     readsOrdinarily = true;
   }
 
-  /** Has commands of a few records run as large transactions. Call it before the first command. */
+  /**
+   * Makes commands on just a few records run as large jobs. Must be called before the first
+   * command.
+   */
   public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
     jobs = onlyHotKeys ? SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS : SimulatedPort.Jobs.LARGE;
     decided = checker::decided;
@@ -93,7 +104,7 @@ public final class RedisWorkload {
     }
   }
 
-  /** The first Commits of large transactions after a time. */
+  /** Returns the first few Commit commands of large jobs that were applied after the given time. */
   public List<Command> largeCommitsAfter(long nanos) {
     return decided.get().stream()
         .filter(it -> it.atNanos() > nanos && it.commit().getCommit().getLarge())
@@ -102,47 +113,53 @@ public final class RedisWorkload {
         .toList();
   }
 
-  /** Has one of the {@link CounterSessions} read or raise a counter. */
+  /** Makes one of the {@link CounterSessions} read or increment a counter. */
   public void count() {
     followRestarts();
     counters.begin();
   }
 
-  /** Has the {@link ListeningSessions} subscribe, read or publish. */
+  /** Makes the {@link ListeningSessions} subscribe, read or publish. */
   public void announce() {
     followRestarts();
     listeners.begin();
   }
 
-  /** Has the {@link DatabaseSizeClient} change or count its keys. */
+  /** Makes the {@link DatabaseSizeClient} change or count its keys. */
   public void countKeys() {
     followRestarts();
     sizes.begin();
   }
 
-  /** Has one of the {@link FieldExpiryClients} send a command. */
+  /** Makes one of the {@link FieldExpiryClients} send a command. */
   public void useExpiringFields() {
     followRestarts();
     fields.begin();
   }
 
-  /** Stops the ordinary clients, whose conflicts would keep batches from sharing transactions. */
+  /**
+   * Stops the ordinary clients, whose conflicts would prevent the balancer from combining writes
+   * into shared transactions.
+   */
   public void sendOnlyBursts() {
     sendsOnlyBursts = true;
   }
 
-  /** Has the {@link BurstClients} write. */
+  /** Makes the {@link BurstClients} write. */
   public void sendBurst() {
     followRestarts();
     bursts.begin();
   }
 
-  /** What subscribers and tracking clients are still to be told, and balancers to remove. */
+  /**
+   * Describes the messages and invalidations that clients have yet to receive, and the expired hash
+   * fields that balancers have yet to delete.
+   */
   public List<String> unheard() {
     return Stream.concat(listeners.unheard().stream(), fields.unreclaimed(leaders())).toList();
   }
 
-  /** Opens a connection, and sends it a pipeline or a WATCH with its MULTI. */
+  /** Opens a connection, and sends either a pipeline or a WATCH followed by a MULTI. */
   public void begin() {
     followRestarts();
     if (connections == MAX_CONNECTIONS
@@ -243,9 +260,10 @@ public final class RedisWorkload {
   }
 
   /**
-   * If the EXEC succeeds, the watched key must still have had the value that was read. But WATCH
-   * misses an absent key that is created and deleted again, so that value may have come and gone,
-   * unless it was there before the WATCH.
+   * Reads a key under WATCH, and then writes in a MULTI. If the EXEC succeeds, the watched key must
+   * still have had the value that was read. However, WATCH does not detect an absent key that is
+   * created and deleted again, so the key may also be absent, unless it already had that value
+   * before the WATCH.
    */
   private void watchAndWrite(SimulatedPort.Link link, Shelf shelf) {
     String watched = steps.pick(shelf.strings);
@@ -288,7 +306,10 @@ public final class RedisWorkload {
         });
   }
 
-  /** Whether every command has its reply or has lost its connection, and has left its lane. */
+  /**
+   * Returns whether every command has received its reply or lost its connection, and no balancer
+   * still has a command queued or running.
+   */
   public boolean isIdle() {
     followRestarts();
     return connections == 0
@@ -315,7 +336,7 @@ public final class RedisWorkload {
     return leaders;
   }
 
-  /** Call it when all groups have leaders and no locks. */
+  /** Checks the final stored data. All groups must have leaders and no locks. */
   public void checkAtEnd() {
     long now = world.timeline().nowNanos();
     SlotTable first = world.topology().slots();
@@ -326,14 +347,20 @@ public final class RedisWorkload {
     }
   }
 
-  /** The groups were restored from a cut that was taken between the two times. */
+  /**
+   * Checks groups that were restored from a consistent cut (one log position per group) taken
+   * between the two times.
+   */
   public void checkRestored(Collection<StateMachine> groups, long beganNanos, long endedNanos) {
     List<String> withParts =
         check(groups, "restored from the cut that began at " + beganNanos, beganNanos, endedNanos);
     world.marks().hitIf(!withParts.isEmpty(), Mark.PARTS_RESTORED);
   }
 
-  /** Adds the stored contents to the histories, and returns the keys that have parts. */
+  /**
+   * Audits the stored data, adds it to the histories as a read, and returns the keys that have
+   * parts.
+   */
   private List<String> check(
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {
     groups.forEach(group -> StateAudits.requireSound(group, where));
@@ -356,7 +383,7 @@ public final class RedisWorkload {
     return withParts;
   }
 
-  /** Returns the number of steps. */
+  /** Checks the histories for linearizability, and returns the number of steps. */
   public int checkHistory() {
     return shelves.stream().mapToInt(Shelf::checkHistory).sum();
   }

@@ -6,13 +6,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few keys with the history of all steps on them. Clients move on to the next shelf before the
- * history gets too hard to check.
+ * A small set of Redis keys with the history of all steps (commands, MULTIs and scripts) on them.
+ * Simulated clients switch to a new key set before the history becomes too expensive to check for
+ * linearizability.
  */
 final class Shelf {
   private static final int MAX_STEPS = 80;
 
-  /** Steps that are under way, or whose outcome is unknown. */
+  /** The limit on steps that are in flight or have an unknown outcome. */
   private static final int MAX_OPEN = 9;
 
   /** A step that a client has sent. */
@@ -20,12 +21,15 @@ final class Shelf {
     final RedisStep step;
     final long beganNanos;
 
-    /** The earlier steps of its pipeline that it must not overtake. */
+    /** The earlier steps of the same pipeline that this step must not overtake. */
     final List<Sent> after;
 
     long endedNanos = Long.MAX_VALUE;
 
-    /** Null = it may take effect at any time, or never. */
+    /**
+     * The reply, or null if there is none. Unless it was refused, a step without a reply may take
+     * effect at any time, or never.
+     */
     @Nullable String reply;
 
     boolean refused;
@@ -52,7 +56,7 @@ final class Shelf {
   final String expiring;
   private final List<Sent> history = new ArrayList<>();
 
-  /** The keys of every fourth shelf share a slot. */
+  /** Creates the key set with the given number. In every fourth set, all keys share a slot. */
   Shelf(int number) {
     String prefix = number % 4 == 3 ? "{" + number + "}" : number + ":";
     strings = List.of(prefix + "a", prefix + "b", prefix + "c");
@@ -65,7 +69,7 @@ final class Shelf {
     expiring = prefix + "expiring";
   }
 
-  /** The keys that the model knows. */
+  /** Returns the keys that the reference model covers. */
   List<String> keys() {
     return Stream.of(strings, lists, List.of(counter, hash, set, sortedSet, stream))
         .flatMap(List::stream)
@@ -84,7 +88,7 @@ final class Shelf {
     return sent;
   }
 
-  /** All keys had these contents at one instant between the two times. */
+  /** Records, as a read, that all keys had these contents at one instant between the two times. */
   void found(String where, RedisModel contents, long beganNanos, long endedNanos) {
     RedisStep look =
         new RedisStep(RedisStep.Kind.READ, List.of(where), RedisModel::keys, List.of());
@@ -93,7 +97,7 @@ final class Shelf {
     sent.reply = contents.keys().toString();
   }
 
-  /** Returns the number of steps. */
+  /** Checks the history for linearizability, and returns the number of steps. */
   int checkHistory() {
     new OrderSearch(
             history.stream()

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The event loops of one balancer. Each runs its tasks in order, but falls behind the others at
- * random, as a thread does that is descheduled. Loop 0 is the engine loop.
+ * The simulated event loops of one balancer. Each loop runs its tasks in order, but randomly lags
+ * behind the others, like a descheduled thread. Loop 0 also runs the Redis engine, which executes
+ * the commands of all connections.
  */
 final class SimulatedLoops {
   private static final int MAX_LOOPS = 4;
@@ -23,7 +24,10 @@ final class SimulatedLoops {
   private final RouterProcess process;
   private final SplittableRandom random;
 
-  /** The loop whose task is running. The process's own events count as tasks of loop 0. */
+  /**
+   * The index of the loop whose task is running. Other events of the process count as tasks of loop
+   * 0.
+   */
   private int current;
 
   SimulatedLoops(World world, RouterProcess process, SplittableRandom random) {
@@ -76,7 +80,7 @@ final class SimulatedLoops {
             new Violation(
                 "only its own event loop touches a connection",
                 "loop " + current + " has called a connection of loop " + index);
-        // The engine would catch an exception, so the violation gets an event of its own.
+        // Throw from a separate event, because the Redis engine would catch the exception.
         world
             .timeline()
             .after(

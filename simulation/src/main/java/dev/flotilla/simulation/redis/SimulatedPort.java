@@ -47,7 +47,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redis engine of one balancer, with up to four event loops and connections that need no bytes.
+ * The Redis server of one simulated balancer: the production engine, with up to four event loops
+ * and in-memory connections that skip RESP encoding. A large job is a command that runs as a
+ * multi-step transaction with two-phase locking.
  */
 final class SimulatedPort {
   private static final int MAX_SCRIPT_NANOS = 2_000_000;
@@ -56,13 +58,16 @@ final class SimulatedPort {
   private static final int MAX_PATIENCE_NANOS = 1_500_000_000;
   private static final Reply TOO_FAST = Reply.error("TRYAGAIN beyond the rate");
 
-  /** How commands of a few records run. */
+  /**
+   * Selects whether commands on just a few records run as large jobs, and whether this server
+   * injects faults.
+   */
   enum Jobs {
     ORDINARY,
-    /** The port adds no short timeouts, and has no rate limit. */
+    /** Ordinary transactions, without injected timeouts or rate-limit errors. */
     ORDINARY_WITHOUT_FAULTS,
     LARGE,
-    /** The port adds no short timeouts or leases, and has no rate limit. */
+    /** Large jobs, without injected timeouts, shortened leases or rate-limit errors. */
     LARGE_WITHOUT_FAULTS
   }
 
@@ -80,7 +85,10 @@ final class SimulatedPort {
   private boolean isSetting;
   private boolean reclaims;
 
-  /** Whether the running large job has read since its last Commit or Renew. */
+  /**
+   * Whether the running large job has read data since its last Commit or lease renewal, either of
+   * which proves that the job still held its locks.
+   */
   private boolean hasUnconfirmedReads;
 
   SimulatedPort(
@@ -162,7 +170,7 @@ final class SimulatedPort {
     atLargeStep.clear();
   }
 
-  /** Starts the removal of expired fields, unless it runs. */
+  /** Starts the periodic deletion of expired hash fields, unless it is already running. */
   void reclaimFields() {
     if (!reclaims) {
       reclaims = true;
@@ -179,12 +187,12 @@ final class SimulatedPort {
     return new Link(false, false);
   }
 
-  /** Its client never ends its input. */
+  /** Opens a long-lived connection, which the client never half-closes. */
   Link connectForLong(boolean readsStale) {
     return new Link(readsStale, true);
   }
 
-  /** The same in RESP3, with CLIENT TRACKING ON. */
+  /** Opens a long-lived RESP3 connection with CLIENT TRACKING ON. */
   Link connectToListen() {
     Link link = new Link(clients.nextBoolean(), true);
     link.version = RespVersion.RESP3;
@@ -199,7 +207,10 @@ final class SimulatedPort {
     return link;
   }
 
-  /** Whether it sends these keyspace notifications. If not, it sets them for the cluster. */
+  /**
+   * Returns whether this balancer has the given keyspace notifications enabled. If not, starts
+   * enabling them for the cluster.
+   */
   boolean notifies(EventFlags wanted) {
     boolean isSet = engine.notifications().is(wanted);
     if (!isSet && !isSetting) {
@@ -211,7 +222,7 @@ final class SimulatedPort {
     return isSet;
   }
 
-  /** Tells the clients of a process that has ended that their connections are broken. */
+  /** Fails the pending pipelines after the balancer's process has ended. */
   void breakLinks() {
     List.copyOf(waiting).forEach(Link::finish);
   }
@@ -221,8 +232,8 @@ final class SimulatedPort {
   }
 
   /**
-   * One connection, with one pipeline at a time. That may arrive in two pieces, meet a rate limit,
-   * and be followed by the end of the client's input.
+   * A client connection that sends one pipeline at a time. A pipeline may arrive in two pieces, hit
+   * a rate limit, or be followed by a half-close.
    */
   final class Link implements SessionPeer {
     private final SimulatedLoops.Loop loop;
@@ -235,9 +246,10 @@ final class SimulatedPort {
     private RespVersion version = RespVersion.RESP2;
     private boolean isClosed;
 
-    /** What has answered no command, and how much of it has come before the last reply. */
+    /** The out-of-band push messages received so far. */
     final List<Reply> pushes = new ArrayList<>();
 
+    /** The number of pushes that arrived before the most recent reply. */
     int pushesBeforeReply;
 
     private Link(boolean readsStale, boolean lasts) {
@@ -248,14 +260,17 @@ final class SimulatedPort {
     }
 
     /**
-     * @param onReplies gets fewer replies than there are lines if the connection breaks
+     * Sends a pipeline.
+     *
+     * @param onReplies receives the replies, which are fewer than the commands if the connection
+     *     breaks
      */
     void send(List<String> lines, Consumer<List<Reply>> onReplies) {
       int cut = clients.nextInt(4) == 0 ? 1 + clients.nextInt(lines.size()) : lines.size();
       send(lines, cut, clients.nextInt(MAX_GAP_NANOS), onReplies);
     }
 
-    /** Sends the first {@code cut} lines at once, and the others after a gap. */
+    /** Sends the first {@code cut} commands immediately, and the rest after a delay. */
     void send(List<String> lines, int cut, int gapNanos, Consumer<List<Reply>> onReplies) {
       replies = new ArrayList<>();
       done = onReplies;
@@ -277,7 +292,10 @@ final class SimulatedPort {
       });
     }
 
-    /** Passes on the text of the last reply, which is empty if the connection breaks. */
+    /**
+     * Sends a pipeline and passes on the text of its last reply, or an empty string if the
+     * connection breaks.
+     */
     void ask(List<String> lines, Consumer<String> onLastReply) {
       send(
           lines,
@@ -311,7 +329,8 @@ final class SimulatedPort {
 
     private void finish() {
       waiting.remove(this);
-      // An event of its own, because the engine would swallow a violation.
+      // Run the callback as a separate event, because the engine would swallow a violation that it
+      // throws.
       world.timeline().after(0, () -> done.accept(replies));
     }
 

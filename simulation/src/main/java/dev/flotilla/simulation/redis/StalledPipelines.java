@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Pipelines of two writes, of which the first fails for a while or until it is refused. The second
- * arrives separately, and must neither overtake the first nor take effect without it.
+ * Checks the ordering of Redis pipelines in a simulation. Sends two writes, of which the first
+ * fails either briefly or until the balancer gives up and rejects it. The second write arrives
+ * separately, and must neither overtake the first nor take effect without it.
  */
 final class StalledPipelines {
   private static final int READ_AFTER_NANOS = 250_000_000;

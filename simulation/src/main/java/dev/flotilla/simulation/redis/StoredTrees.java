@@ -37,11 +37,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads keys and their pages straight from state machines that have no locks, and checks that each
- * key has exactly the parts that its root leads to.
+ * Reads Redis keys directly from the groups' state machines, which must have no locks. A collection
+ * is a B+tree whose pages are stored as parts (numbered sub-records of the key), and a page
+ * reference includes a stamp that identifies the page's version. Checks that each key stores
+ * exactly the parts that are reachable from its root.
  */
 final class StoredTrees implements KeyView {
-  /** The parts of the simulation's collections have lower numbers. */
+  /** An upper bound for the part numbers of the simulation's collections. */
   private static final int PART_NUMBERS = 200;
 
   private final Collection<StateMachine> groups;
@@ -49,7 +51,7 @@ final class StoredTrees implements KeyView {
   private final String where;
   private final Map<ByteString, CommandResult> read = new HashMap<>();
 
-  /** The parts of the last key that was copied. */
+  /** The reachable parts of the key being checked, collected by a dry-run copy of its tree. */
   private final Set<Long> reached = new TreeSet<>();
 
   StoredTrees(Collection<StateMachine> groups, int database, String where) {
@@ -58,7 +60,7 @@ final class StoredTrees implements KeyView {
     this.where = where;
   }
 
-  /** Returns how many parts it has. */
+  /** Checks that the key has no missing or orphaned parts, and returns the number of its parts. */
   int checkParts(String name) {
     ByteString key = ByteString.copyFromUtf8(name);
     reached.clear();
@@ -75,7 +77,7 @@ final class StoredTrees implements KeyView {
     return stored.size();
   }
 
-  /** In the form of a {@link RedisModel}. */
+  /** Returns the key's contents in the representation of {@link RedisModel}. */
   List<String> elements(String name) {
     ByteString key = ByteString.copyFromUtf8(name);
     Item item = get(key);

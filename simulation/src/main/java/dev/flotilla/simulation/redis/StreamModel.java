@@ -8,11 +8,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream with consumer groups in a {@link RedisModel}, which keeps it as a hash. Its ids are 1-0,
- * 1-1 and so on, and here an entry is known by the second number.
+ * A reference model of a Redis stream with consumer groups, stored as a hash in a {@link
+ * RedisModel}. Entry ids are 1-0, 1-1 and so on, so the model identifies an entry by its sequence
+ * number.
  *
- * <p>The fields are {@code added}, {@code entry:N} with the value, {@code next:GROUP} with the
- * first entry that the group has not got, and {@code pending:GROUP:N} with the consumer.
+ * <p>The hash's fields are {@code added} (the number of entries ever added), {@code entry:N} (an
+ * entry's value), {@code next:GROUP} (the first entry not yet delivered to the group) and {@code
+ * pending:GROUP:N} (the consumer that owns a pending entry).
  */
 record StreamModel(RedisModel model, String key) {
   private static final String ADDED = "added";
@@ -40,7 +42,7 @@ record StreamModel(RedisModel model, String key) {
     return "OK";
   }
 
-  /** XREADGROUP with {@code >}. */
+  /** Models XREADGROUP with the id {@code >}. */
   @Nullable Object deliver(String group, String consumer, int count) {
     if (!has(group)) {
       return noGroup(group) + " in XREADGROUP with GROUP option";
@@ -59,7 +61,7 @@ record StreamModel(RedisModel model, String key) {
     return numbers.stream().mapToInt(it -> model.removeField(key, pending(group) + it)).sum();
   }
 
-  /** XAUTOCLAIM from the start, with no idle time and JUSTID. */
+  /** Models XAUTOCLAIM from the start of the stream, with a minimum idle time of 0 and JUSTID. */
   Object claim(String group, String consumer, int count) {
     if (!has(group)) {
       return noGroup(group);
@@ -79,7 +81,7 @@ record StreamModel(RedisModel model, String key) {
     return List.of(all.size() > count ? id(all.get(count)) : "0-0", claimed, deleted);
   }
 
-  /** The short form of XPENDING. */
+  /** Models the summary form of XPENDING. */
   Object summary(String group) {
     if (!has(group)) {
       return noGroup(group);
@@ -140,7 +142,7 @@ record StreamModel(RedisModel model, String key) {
     return "pending:" + group + ":";
   }
 
-  /** Of the fields with this prefix, ascending. */
+  /** Returns the sequence numbers of the fields with this prefix, in ascending order. */
   private List<Integer> numbers(String prefix) {
     return model.elements(key).stream()
         .filter(it -> it.startsWith(prefix))

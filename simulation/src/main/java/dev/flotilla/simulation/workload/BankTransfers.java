@@ -14,8 +14,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Moves money between counters, and reads all of them at once. A counter has the difference from
- * the opening balance, so that the bank is complete before its first write.
+ * The bank workload, as in Jepsen: transactions transfer money between accounts, and snapshots read
+ * all accounts. Each account is a counter that stores the difference from the opening balance, so
+ * the accounts need no initialization.
  */
 public final class BankTransfers {
   private static final long OPENING = 12;
@@ -58,7 +59,10 @@ public final class BankTransfers {
     }
   }
 
-  /** Judges each balance after the last transfer, and tells whether they could be read. */
+  /**
+   * Checks each balance after the last transfer, and passes to the callback whether the read
+   * succeeded.
+   */
   void readAtEnd(TxnCaller caller, Consumer<Boolean> done) {
     read(caller, bank::auditAtEnd, done);
   }
@@ -81,9 +85,9 @@ public final class BankTransfers {
   }
 
   /**
-   * What is wrong with the accounts in a copy of the cluster.
+   * Returns the problems with the balances in a copy of the cluster, such as a restored backup.
    *
-   * @param values gives a key's value; empty if it is absent
+   * @param values returns a key's value, or an empty string if the key is absent
    */
   public List<String> audit(Function<String, String> values) {
     return bank.audit(balances(values));

@@ -14,8 +14,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends a client's request in a batch with adds to new counters. The request is checked in the
- * history as if it had been alone, no counter may pass 1, and each answer must be true.
+ * Sends a simulated client's write in a batch together with increments of new counters. The
+ * client's write is checked in the history as if it had been sent alone. No counter may exceed 1,
+ * and each increment's reported outcome must match what was applied.
  */
 final class Batches {
   private static final int MAX_COUNTERS = 5;

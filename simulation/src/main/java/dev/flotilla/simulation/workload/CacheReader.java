@@ -16,22 +16,23 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Reads a few of the other clients' keys from a balancer's cache, again and again, and does not
- * wait for the answers. Some of its reads may be a moment old.
+ * A simulated client that repeatedly reads a few of the other clients' keys from a balancer's
+ * cache, without waiting for the responses. Most reads must be linearizable, and the rest allow
+ * bounded staleness.
  */
 final class CacheReader extends SequentialClient {
   private static final int FAVOURITES = 4;
   private static final int MAX_KEYS = 3;
   private static final long BOUND_NANOS = 100_000_000;
 
-  /** A longer round trip is added to the bound. */
+  /** The round-trip time from which the round trip is added to the staleness bound. */
   private static final long FAR_NANOS = 25_000_000;
 
   private final KeyHistory history;
   private final SlotOwnership owners;
   private final List<ByteString> favourites = new ArrayList<>();
 
-  /** The history's count at earlier times. */
+  /** The number of changes in the history at earlier times, keyed by time. */
   private final NavigableMap<Long, Long> counts = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
   CacheReader(World world, WorkloadPlan plan, KvWorkload kv, SplittableRandom random) {

@@ -9,7 +9,11 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A linearizable read that only a cache may answer, and only after roll calls that allow it. */
+/**
+ * A linearizable read from a simulated balancer's cache, with no fallback to the leader. A hit must
+ * have been confirmed by roll calls (the balancer's ReadIndex-style quorum checks) that were sent
+ * after the read began.
+ */
 final class CheckedLookup extends Lookup {
   private final World world;
   private final RouterProcess process;
@@ -17,7 +21,7 @@ final class CheckedLookup extends Lookup {
   private final long since;
   private final Consumer<CheckedLookup> check;
 
-  /** It must be made on the process's loop. */
+  /** Creates a lookup. Must be called on the process's event loop. */
   CheckedLookup(
       World world, RouterProcess process, List<ByteString> keys, Consumer<CheckedLookup> check) {
     super(keys, true);
@@ -32,7 +36,7 @@ final class CheckedLookup extends Lookup {
     var _ = process.openCache().read(this);
   }
 
-  /** Null for an absent key. */
+  /** Returns the value of each key, with null for an absent key. */
   List<@Nullable ByteString> values() {
     List<@Nullable ByteString> values = new ArrayList<>();
     for (int i = 0; i < size; i++) {

@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of a cluster whose slots move: those of both kinds of group, and lists, watches and
- * late retries across groups.
+ * The simulated clients of a cluster with moves (slot migrations). Combines the workloads of the
+ * sharded store and of an etcd-compatible keyspace (an MVCC group), and adds listings, watches and
+ * late retries that span groups.
  */
 public final class ElasticWorkload extends Workload {
 
@@ -49,7 +50,10 @@ public final class ElasticWorkload extends Workload {
   private int saturatingWrites;
 
   /**
-   * @param usesKeyspace whether a client writes to {@link Topology#KEYSPACE}. It deletes any key
+   * Creates the basic clients.
+   *
+   * @param usesKeyspace whether to add a client of {@link Topology#KEYSPACE}, which may delete any
+   *     key there
    */
   public ElasticWorkload(World world, WorkloadPlan plan, MetaChecker meta, boolean usesKeyspace) {
     super(world);
@@ -72,7 +76,7 @@ public final class ElasticWorkload extends Workload {
     watch = new KeyWatchClient(world, kv.keys, random.split());
   }
 
-  /** Has the clients of the sharded store send each request in a batch. */
+  /** Makes the clients of the sharded store send their writes in batches. */
   public void sendBatches() {
     Batches batches = new Batches(world, kv.keys);
     kv.sendWith(batches::send);
@@ -90,7 +94,9 @@ public final class ElasticWorkload extends Workload {
   }
 
   /**
-   * @param operator sets a quota, or removes one that has no bytes
+   * Adds a client that tests storage quotas.
+   *
+   * @param operator sets a quota, or removes it if its byte limit is 0
    */
   public void addQuotas(WorkloadPlan plan, Consumer<Quota> operator) {
     quotas = new QuotaClient(world, plan, meta, operator);
@@ -116,14 +122,17 @@ public final class ElasticWorkload extends Workload {
     return added;
   }
 
-  /** Call it after {@link #addRedis}. */
+  /**
+   * Adds clients that test large jobs (Redis commands that run as multi-step transactions). Must be
+   * called after {@link #addRedis}.
+   */
   public void addLargeJobs(boolean onlyHotKeys) {
     RedisWorkload added = Objects.requireNonNull(redis);
     added.useLargeJobs(kv.transactions, onlyHotKeys);
     repeat(added::observeLargeJobs, OBSERVER, world.randomStream(25_002, 0));
   }
 
-  /** Call it after {@link #addRedis}. */
+  /** Adds clients that test the expiry of hash fields. Must be called after {@link #addRedis}. */
   public void addFieldExpiry() {
     repeat(
         Objects.requireNonNull(redis)::useExpiringFields,
@@ -131,7 +140,10 @@ public final class ElasticWorkload extends Workload {
         world.randomStream(25_003, 0));
   }
 
-  /** Call it after {@link #addRedis}. */
+  /**
+   * Replaces the ordinary Redis clients with bursts of concurrent writes. Must be called after
+   * {@link #addRedis}.
+   */
   public void addRedisBursts() {
     RedisWorkload added = Objects.requireNonNull(redis);
     added.sendOnlyBursts();
@@ -183,7 +195,7 @@ public final class ElasticWorkload extends Workload {
     watch.connect();
   }
 
-  /** Writes to one slot of a move without a pause. The writes are not in the checked history. */
+  /** Writes continuously to one slot of a move. The writes are not part of the checked history. */
   public void saturate(Move move, int millis) {
     BitSet slots = new BitSet();
     move.getSlotsList().forEach(slots::set);
@@ -205,7 +217,7 @@ public final class ElasticWorkload extends Workload {
     }
     byte[] key = Operations.bytes("hot" + tag + saturatingWrites % 16);
     RouterProcess process = world.balancers().getLast().process();
-    // Some of the keys expire while the slot is copied or frozen.
+    // Some keys expire while the slot is being copied, or is blocked for the handover.
     int ttlMillis = saturatingWrites % 3 == 1 ? 0 : 1 + saturatingWrites % 100;
     KvRequest write =
         saturatingWrites % 3 == 0

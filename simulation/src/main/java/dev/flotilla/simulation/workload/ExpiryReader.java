@@ -17,16 +17,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one short-lived key after another to its end, with cached and ordinary reads through all
- * balancers. No read may find the key in an earlier stage than one that has ended before.
+ * A simulated client that writes one short-lived key at a time and reads it until it expires, with
+ * cached and uncached reads through all balancers. No read may see the key in an earlier {@link
+ * Stage} than a previously completed read did.
  */
 final class ExpiryReader extends SequentialClient {
-  /** So short that the router asks no cache. */
+  /** A timeout so short that the router bypasses the cache. */
   private static final CallOptions ORDINARY = new CallOptions(400_000_000, null);
 
   private static final long PATIENCE_NANOS = 1_500_000_000;
   private static final int READS_AFTER_END = 5;
 
+  /** The stages of a key, in order: not yet written, without a TTL, with a TTL, and expired. */
   private enum Stage {
     UNWRITTEN,
     LASTING,
@@ -57,7 +59,9 @@ final class ExpiryReader extends SequentialClient {
   private int lives;
 
   /**
-   * @param loggedMillis the latest time of an applied entry
+   * Creates the client.
+   *
+   * @param loggedMillis supplies the latest timestamp of any applied log entry
    */
   ExpiryReader(World world, WorkloadPlan plan, LongSupplier loggedMillis, SplittableRandom random) {
     super(world, plan, random);
@@ -131,7 +135,8 @@ final class ExpiryReader extends SequentialClient {
     }
     marks.hit(Mark.EXPIRED_KEY_CACHED_AS_ABSENT);
     life.reach(Stage.GONE);
-    // The next leader's time may be earlier than one that no majority has seen.
+    // Only a committed timestamp may expire a cached key, because the next leader's clock may be
+    // behind a time that no majority has seen.
     if (loggedMillis.getAsLong() < life.deadlineMillis) {
       throw new Violation(
           "only the time of an entry lets a cached key expire",

@@ -12,19 +12,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to one group through random balancers, with retries. Commands need sequence
- * numbers, because an unanswered attempt may have been applied.
+ * Sends a simulated client's requests to one group through random balancers, with retries. Commands
+ * need sequence numbers for deduplication, because an attempt without a reply may have been
+ * applied.
  */
 final class GroupRequests {
 
-  /** With no reply this long after the timeout, the balancer is assumed dead. */
+  /** How long after a request's timeout the balancer is assumed dead if it has not replied. */
   private static final int GRACE_MILLIS = 300;
 
   private final World world;
   private final int group;
   private final SplittableRandom random;
 
-  /** The last known leader; 0 = unknown. */
+  /** The last known leader, or 0 if it is unknown. */
   private int leader;
 
   GroupRequests(World world, int group, SplittableRandom random) {
@@ -34,8 +35,10 @@ final class GroupRequests {
   }
 
   /**
-   * @param request must have a timeout
-   * @param attempts maximum number of attempts
+   * Sends a request, and retries until it is applied or the attempts are used up.
+   *
+   * @param request the request, which must have a timeout
+   * @param attempts the maximum number of attempts
    * @param done receives the reply, or null if no attempt is known to have been applied
    */
   void send(Request request, int attempts, Consumer<@Nullable Reply> done) {

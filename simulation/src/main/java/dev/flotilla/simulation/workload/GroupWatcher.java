@@ -22,18 +22,19 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches one KV or MVCC group through random replicas. Checks that every expected event arrives
- * once and in order, and that no revision is split across pages.
+ * A simulated client that watches one group, of either the sharded or the MVCC store, through
+ * random replicas. Checks that every expected event arrives once and in order, and that no revision
+ * is split across pages.
  */
 final class GroupWatcher {
   /**
-   * What a watcher must see.
+   * The behavior that a watcher expects.
    *
-   * @param events the events of the watched keys at revisions [from, next)
+   * @param events returns the events of the watched keys at revisions [from, next)
    * @param compared removes the fields of a received event that are not compared
-   * @param mayBeForgotten whether a replica may report a revision as compacted
-   * @param awaited hit when a long poll is answered
-   * @param missed hit when a revision is reported as compacted
+   * @param mayBeForgotten tests whether a replica may report a revision as compacted
+   * @param awaited the coverage mark to record when a long poll returns
+   * @param missed the coverage mark to record when a revision is reported as compacted
    */
   record Expectation(
       BiFunction<Long, Long, List<Event>> events,
@@ -62,7 +63,7 @@ final class GroupWatcher {
 
   private long position = 1;
 
-  /** All events up to this log index have been received. */
+  /** The log index up to which all events have been received. */
   private long index;
 
   GroupWatcher(
@@ -81,7 +82,7 @@ final class GroupWatcher {
     this.longPolls = random.nextBoolean();
   }
 
-  /** The next revision to read. */
+  /** Returns the next revision to read. */
   long position() {
     return position;
   }

@@ -25,9 +25,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Watches the checked keys of all groups through the real {@link KeyWatches}, and now and then
- * resumes at its position through another balancer. Each key's changes must arrive once and in
- * order, unless the watch says that it has missed some.
+ * A simulated client that watches the keys recorded in {@link KeyHistory} across all groups, using
+ * the production {@link KeyWatches}. The client occasionally disconnects and resumes from its
+ * position through a random balancer. Each key's changes must arrive once and in order, unless the
+ * watch reports a gap.
  */
 final class KeyWatchClient implements KeyWatch.Listener {
   private static final String RULE = "a watch has each change of a key once, in order";
@@ -39,12 +40,15 @@ final class KeyWatchClient implements KeyWatch.Listener {
   private final KeyHistory history;
   private final SplittableRandom random;
 
-  /** By key: how many of its changes are behind this watch. */
+  /** The number of each key's changes that precede the watch's position. */
   private final Map<ByteString, Integer> seen = new TreeMap<>(RangeOrder.BYTES);
 
   private Optional<WatchPosition> position = Optional.empty();
 
-  /** Whether the watch has told where it began. Until then a key's first change may be any. */
+  /**
+   * Whether the watch has reported its start position. Until then, a key's first event may be any
+   * of its changes.
+   */
   private boolean begun;
 
   private boolean staying;
@@ -82,7 +86,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
     world.afterMillis(
         POLL_MILLIS,
         () -> {
-          // A suspended process would close the watch too late, when the next one has begun.
+          // A suspended process would close the watch only after the next watch has started.
           boolean mayLeave = !staying && !process.isBehind();
           if (process.hasEnded() || (mayLeave && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
             close.run();
@@ -93,7 +97,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
         });
   }
 
-  /** Does not leave its balancer any more. */
+  /** Stops the random disconnects. */
   void stay() {
     staying = true;
   }
@@ -170,7 +174,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
     reached(next);
   }
 
-  /** The number of changes up to the last one that is before the position. */
+  /** Returns the number of changes up to and including the last one before the position. */
   private static int countBefore(List<Change> changes, WatchPosition position) {
     int count = changes.size();
     while (count > 0

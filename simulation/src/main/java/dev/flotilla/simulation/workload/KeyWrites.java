@@ -11,7 +11,7 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.operation.Conditions;
 
-/** The writes of simulated clients. */
+/** Factory methods for the single-key write requests of simulated clients. */
 final class KeyWrites {
   private KeyWrites() {}
 

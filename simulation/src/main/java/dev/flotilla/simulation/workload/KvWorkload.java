@@ -27,13 +27,19 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Clients of the sharded store, and the history that they record. */
+/**
+ * The simulated clients of the sharded store. Records their history and checks it for
+ * linearizability.
+ */
 public final class KvWorkload extends Workload {
   private static final int FINAL_READERS = 1;
 
   private static final int CACHE_READERS = 2;
 
-  /** They hardly pause, so that they meet the short moments in which a cache can be wrong. */
+  /**
+   * The parameters of clients that barely pause, so that they hit the short windows in which a
+   * cache could be wrong.
+   */
   static final WorkloadPlan EAGER = new WorkloadPlan(1, 2_000, 1, 10, 100, 0, 0, 0, 0, 1);
 
   private static final ByteString WATCHED = KeyHistory.CHECKED;
@@ -87,10 +93,11 @@ public final class KvWorkload extends Workload {
   private static GroupWatcher.Expectation expectation(KvCommandChecker checker) {
     return new GroupWatcher.Expectation(
         (from, next) -> checker.changes(WATCHED, from, next),
-        // The key's revision is tested separately: a delete that returns the old value does not
-        // report the new revision.
+        // Ignore the version field, which carries the key's revision and is checked separately. A
+        // delete that returns the old value does not report the new revision.
         event -> event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build(),
-        // A replica loses its change history on restart.
+        // Any revision may be reported as compacted, because a replica loses its change history on
+        // restart.
         _ -> true,
         Mark.CHANGES_AWAITED,
         Mark.CHANGES_FORGOTTEN);

@@ -7,13 +7,14 @@ import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
 
 /**
- * Repeats its earlier commands long after their answers, when their slots may be in another group.
- * {@link KvCommandChecker} checks that they get the same answers and have no second effect.
+ * A simulated client that resends commands long after they completed, when their slots may have
+ * migrated to another group. {@link KvCommandChecker} checks that a retry gets the original
+ * response and has no second effect.
  */
 final class LateRetryClient extends SequentialClient {
   private static final int KEYS = 12;
 
-  /** By key: the number of its last command. */
+  /** The sequence number of the last command on each key. */
   private final long[] numbers = new long[KEYS];
 
   private final long id;

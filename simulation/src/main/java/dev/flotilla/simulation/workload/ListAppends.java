@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Reads lists and appends to them, in transactions and by plain requests. The history must be
- * strictly serializable.
+ * The list-append workload, as in Jepsen's Elle. Reads lists and appends unique elements to them,
+ * in transactions and single-key requests, and checks that the history is strictly serializable.
  */
 final class ListAppends {
   private static final int MAX_ELEMENTS = 40;
@@ -37,7 +37,7 @@ final class ListAppends {
     all = new ArrayList<>(active);
   }
 
-  /** Those in use now. */
+  /** Returns the keys of the lists currently in use. */
   List<String> keys() {
     return List.copyOf(active);
   }
@@ -56,7 +56,7 @@ final class ListAppends {
         });
   }
 
-  /** Reads every list that was ever used, and tells whether that has worked. */
+  /** Reads every list that was ever used, and passes to the callback whether the read succeeded. */
   void readAll(TxnCaller caller, Consumer<Boolean> done) {
     read(caller, List.copyOf(all), found -> done.accept(!found.isEmpty()));
   }
@@ -87,7 +87,10 @@ final class ListAppends {
     return new Read(key, text.isEmpty() ? List.of() : List.of(text.split(" ")));
   }
 
-  /** Appends to some of the lists, checks the others, and may read any list afterwards. */
+  /**
+   * Sends a transaction that appends to some of the lists just read, verifies that none of them has
+   * changed, and may then read one more list.
+   */
   private void append(TxnCaller caller, List<String> keys, List<KvAnswer> found, Runnable done) {
     List<Command> ops = new ArrayList<>();
     List<Access> steps = new ArrayList<>();

@@ -18,7 +18,10 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Lists the checked keys of all groups, page by page, through the real {@link MergingScan}. */
+/**
+ * A simulated client that lists the keys of all groups page by page, through the production {@link
+ * MergingScan}, and checks the listing against the {@link KeyHistory}.
+ */
 final class ListClient extends SequentialClient {
   private static final KeyInterval ALL = KeyInterval.ofPrefix(KeyHistory.CHECKED);
   private static final CallOptions OPTIONS = new CallOptions(2_000_000_000L, null);

@@ -9,8 +9,9 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Transactions of any operations on keys that expire soon, and that read the keys of the plain
- * clients. No history has them; the checks of the groups judge them.
+ * Generates transactions with random operations on keys with a short TTL, and with reads of the
+ * non-transactional clients' keys. These transactions are not recorded in a client history, and are
+ * checked only as the groups apply them.
  */
 final class MixedTransactions {
   static final List<String> KEYS =

@@ -19,9 +19,9 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 
 /**
- * A client of one group, with one operation at a time. Results of commands are checked when they
- * are applied. This class checks that no reply is older than what was acknowledged before its
- * request.
+ * A simulated client of one etcd-compatible MVCC group, with one operation at a time. Command
+ * results are checked elsewhere, when they are applied. This class checks range reads against the
+ * model, and that no reply is older than what was acknowledged before its request.
  */
 final class MvccClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 700;

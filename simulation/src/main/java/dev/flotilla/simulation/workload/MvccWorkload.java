@@ -17,7 +17,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/** Clients and watchers of the MVCC store. Each uses a single group. */
+/**
+ * The simulated clients and watchers of the etcd-compatible MVCC store. Each uses a single group.
+ */
 public final class MvccWorkload extends Workload {
   private static final int WATCHERS = 2;
 
@@ -25,7 +27,7 @@ public final class MvccWorkload extends Workload {
   private final List<MvccClient> clients = new ArrayList<>();
   private final Map<Integer, MvccClient> lastReaders = new TreeMap<>();
 
-  /** The revision that watchers must reach in the end, by group. */
+  /** The revision that each group's watchers must reach by the end of the run. */
   private final Map<Integer, Long> lastRevisions = new TreeMap<>();
 
   public MvccWorkload(World world, WorkloadPlan plan, List<Integer> groups) {

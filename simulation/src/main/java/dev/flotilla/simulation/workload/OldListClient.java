@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Lists keys as a client of release 0.1 does: it asks the groups of the cluster file, and knows
- * nothing of moves. Its list must be right, or be refused.
+ * A simulated client that lists keys as release 0.1 does: it queries the initially configured
+ * groups, and is unaware of slot migrations. Each listing must either be correct or be rejected.
  */
 final class OldListClient extends SequentialClient {
   private static final int ATTEMPTS = 4;

@@ -16,11 +16,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws operations on the run's keys. Every value is written once, so that a read identifies the
- * write.
+ * Generates random single-key operations for the simulated clients. Every written value is unique,
+ * so a read identifies the write that it observed.
  */
 final class Operations {
-  /** Number of operations per key that are reserved for the final read. */
+  /**
+   * The number of operations per key that are reserved for the read of all keys at the end of the
+   * run.
+   */
   private static final int FINAL_READ_RESERVE = 10;
 
   private static final int DRAWS = 8;
@@ -28,14 +31,18 @@ final class Operations {
   /** Every third key is a counter. */
   private static final int COUNTER_EVERY = 3;
 
-  /** Spacing of the values that puts write to counters; much larger than any increment. */
+  /**
+   * The spacing of the values that puts write to counters, which is much larger than any increment.
+   */
   private static final long COUNTER_SPACING = 1_000_000;
 
   static final String EXPIRING = "expiring-";
 
-  /** An operation to execute. */
+  /** A generated operation, both as a request and as the action to record in the history. */
   record Drawn(String key, KvRequest request, Action action) {
-    /** Keys with a time to live are not part of the checked history. */
+    /**
+     * Returns whether the operation belongs in the checked history, which excludes keys with a TTL.
+     */
     boolean isRecorded() {
       return !key.startsWith(EXPIRING);
     }
@@ -80,7 +87,9 @@ final class Operations {
     return new Drawn(key, put, new Action.Put(name, condition));
   }
 
-  /** Generates an operation; null if all keys tried have reached their operation limit. */
+  /**
+   * Generates an operation, or returns null if all keys tried have reached their operation limit.
+   */
   @Nullable Drawn draw(SplittableRandom random) {
     if (random.nextInt(100) < plan.expiringPercent()) {
       return expiring(random);
@@ -118,7 +127,10 @@ final class Operations {
     return (key.charAt(key.length() - 1) - '0') % COUNTER_EVERY == COUNTER_EVERY - 1;
   }
 
-  /** Mostly increments. An occasional put checks that increments continue from the stored value. */
+  /**
+   * Generates a write to a counter, usually an increment. An occasional put checks that increments
+   * continue from the stored value.
+   */
   private Drawn count(String key, Condition condition, SplittableRandom random) {
     if (!condition.equals(Condition.NONE) || random.nextInt(8) == 0) {
       String value = Long.toString(++values * COUNTER_SPACING);
@@ -129,7 +141,7 @@ final class Operations {
     return new Drawn(key, KeyWrites.add(bytes(key), by, min), new Action.Increment(by, min));
   }
 
-  /** The name, a space and padding, so that values differ in size. */
+  /** Returns the name followed by a space and random padding, so that values differ in size. */
   private static byte[] value(String name, SplittableRandom random) {
     int padding = random.nextInt(4) == 0 ? random.nextInt(600) : random.nextInt(40);
     return bytes(name + " " + "x".repeat(padding));
@@ -168,7 +180,7 @@ final class Operations {
     return put(key, value, value(value, random), Condition.NONE, 50 + random.nextInt(4_000));
   }
 
-  /** Remembers the last revision seen, so that conditions on it can hold. */
+  /** Remembers the key's last seen revision, so that later conditional writes can succeed. */
   void learn(String key, KvAnswer answer) {
     long revision =
         switch (answer) {
@@ -191,7 +203,7 @@ final class Operations {
     }
   }
 
-  /** Converts an answer of the state machine to one of the history. */
+  /** Converts a response of the store to the form that the history records. */
   static Answer answer(Action action, KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written added when action instanceof Action.Increment ->

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Reads the keys of transactions one at a time, and does not wait for the answers. A read must have
- * every write that was committed before it began, even if that is still in its lock.
+ * A simulated client that reads the keys of transactions with single-key reads, without waiting for
+ * the responses. A read must reflect every transaction that committed before the read began, even
+ * if the write is still stored in a lock and not yet applied.
  */
 final class PlainReader extends SequentialClient {
   private final KeyHistory history;

@@ -32,13 +32,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Sets and removes quotas, and fills a cache, a tenant, and the keys next to the cache. Further
- * quotas only count the keys of the other clients, which no write may fail for.
+ * A simulated client that sets and removes storage quotas on key prefixes. Writes to a cache prefix
+ * whose quota evicts keys, to a tenant prefix whose quota rejects writes, and to prefixes adjacent
+ * to the cache. Additional unlimited quotas only track the other clients' keys, and must never
+ * cause a write to fail.
  */
 final class QuotaClient extends SequentialClient {
   private static final String TENANT = "tenant/";
 
-  /** Just before and just after the cache. */
+  /** The prefixes that sort immediately before and after the cache prefix. */
   private static final List<String> NEIGHBOURS = List.of("cache.", "cache0");
 
   private static final List<Quota> QUOTAS =
@@ -55,7 +57,10 @@ final class QuotaClient extends SequentialClient {
   private final MetaChecker meta;
   private final Consumer<Quota> operator;
 
-  /** Of each key outside the cache whose only write had an outcome: whether it took effect. */
+  /**
+   * Whether the only write of each tenant or adjacent key took effect. Writes with an unknown
+   * outcome are omitted.
+   */
   private final Map<ByteString, Boolean> outcomes = new LinkedHashMap<>();
 
   private int operations;
@@ -87,6 +92,7 @@ final class QuotaClient extends SequentialClient {
     think();
   }
 
+  /** Writes a key with or without a TTL under the quota that may evict only keys with a TTL. */
   private void writeMixedKey() {
     boolean hasTtl = random.nextInt(4) > 0;
     String key =
@@ -133,7 +139,10 @@ final class QuotaClient extends SequentialClient {
     }
   }
 
-  /** Call it some seconds after the last write and the last move. */
+  /**
+   * Checks the quotas and the stored keys. Must be called a few seconds after the last write and
+   * the last slot migration.
+   */
   void checkAtEnd() {
     ClusterState state = Objects.requireNonNull(meta.state());
     Map<Integer, StateMachine> leaders = new TreeMap<>();

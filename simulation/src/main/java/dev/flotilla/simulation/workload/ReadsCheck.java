@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Checks that a read sees every write that was acknowledged before it began. The check of the
- * history would find the error too, but only at the end of the run.
+ * Checks that a simulated client's read sees every write that was acknowledged before the read
+ * began. The linearizability check would find the same error, but only at the end of the run.
  */
 final class ReadsCheck {
   /** The newest revision and term known when an operation began. */
@@ -33,7 +33,7 @@ final class ReadsCheck {
           case KvAnswer.ConditionFailed failed -> failed.revision();
           default -> 0;
         };
-    // An absent key has no revision; the check of the history covers it.
+    // An absent key has no revision, and is left to the linearizability check.
     if (revision > 0 && revision < since.revision()) {
       report.accept(
           new Violation(

@@ -4,7 +4,10 @@ import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
 
-/** A client with one operation at a time, and an exponentially distributed pause before each. */
+/**
+ * A simulated client that starts one operation at a time, with an exponentially distributed think
+ * time before each.
+ */
 abstract class SequentialClient {
   final World world;
   final Marks marks;
@@ -21,7 +24,10 @@ abstract class SequentialClient {
     this.left = plan.operations();
   }
 
-  /** Begins an operation, which calls {@link #think} when it ends. */
+  /**
+   * Begins an operation. The implementation calls {@link #think} when the next operation may be
+   * scheduled.
+   */
   abstract void begin();
 
   final void think() {

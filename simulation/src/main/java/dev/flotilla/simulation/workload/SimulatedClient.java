@@ -17,22 +17,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the sharded store. If it assigns its own sequence numbers, it retries after an
- * unknown outcome with the same number through the next balancer.
+ * A simulated client of the sharded store. Some clients assign their own sequence numbers for
+ * deduplication, and retry after an unknown outcome with the same number through the next balancer.
  */
 final class SimulatedClient extends SequentialClient {
   private static final long CALL_TIMEOUT_NANOS = 2_000_000_000L;
 
   /**
-   * Longer than the router's deadline: without an answer by then, the router's process has ended.
+   * A timeout longer than the router's, so a missing response means that the router's process has
+   * ended.
    */
   private static final long ANSWER_TIMEOUT_MILLIS = CALL_TIMEOUT_NANOS / 1_000_000 + 500;
 
   private static final int MAX_ATTEMPTS = 4;
 
   /**
-   * One in N puts reuses the previous sequence number, like a client that restarts with a stale
-   * counter. Only puts do this: their values are unique, so they cannot be mistaken for retries.
+   * The mean number of puts per put that reuses the previous sequence number, like a client that
+   * restarts with a stale counter. Only puts reuse numbers, because their unique values cannot be
+   * mistaken for retries.
    */
   private static final int REUSE_SEQ_EVERY = 20;
 
@@ -51,10 +53,13 @@ final class SimulatedClient extends SequentialClient {
   private long seq;
   private Sender sender = Router::execute;
 
-  /** Commands with lower sequence numbers are finished; delayed copies are rejected. */
+  /**
+   * The sequence number below which all commands are finished, so that their delayed copies are
+   * rejected.
+   */
   private long ackedBelow = 1;
 
-  /** The lowest number with an unknown outcome that is not acknowledged; 0 for none. */
+  /** The lowest unacknowledged sequence number with an unknown outcome, or 0 if there is none. */
   private long unknownSeq;
 
   SimulatedClient(
@@ -73,7 +78,7 @@ final class SimulatedClient extends SequentialClient {
     this.clientLow = random.nextLong() | 1;
   }
 
-  /** How a request gets to a router. */
+  /** Submits a request to a router, either directly or in a batch. */
   @FunctionalInterface
   interface Sender {
     CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options);

@@ -17,9 +17,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Sends steps that real processes send seldom, to whichever group has their anchor by now: the
- * Commit of a snapshot that was aborted long ago, and an Abort of an attempt that has committed.
- * Their answers show {@link TxnChecker} whether the fence and the decision are still there.
+ * Sends late two-phase commit requests that real processes rarely produce: the Commit of a
+ * read-only transaction that was aborted long ago, and an Abort of a transaction that has
+ * committed. Each goes to the current owner of the transaction's primary slot ("anchor" on the
+ * wire). From the responses, {@link TxnChecker} verifies that the slot still has its commit
+ * decisions and its fence, the highest aborted ballot (a number that orders transaction attempts by
+ * age).
  */
 final class Stragglers extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 200;

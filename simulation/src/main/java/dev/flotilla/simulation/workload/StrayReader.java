@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Sends stale reads and lists to any replica of a group that takes part in a move, whichever group
- * serves the key. {@link KvCommandChecker} checks that slots which are not served are invisible.
+ * A simulated client that sends stale reads and listings to a random replica of the source or
+ * target of a move (slot migration), regardless of which group serves the key. {@link
+ * KvCommandChecker} checks that a group never exposes slots that it does not serve.
  */
 final class StrayReader extends SequentialClient {
   private final MetaChecker meta;

@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Moves a token between two keys, so that they come and go while snapshots read them. Exactly one
- * of them exists at any instant after the first move.
+ * A transactional workload that moves a token between two keys, so that the keys are created and
+ * deleted while snapshots read them. Exactly one of the keys must exist at any instant after the
+ * first move.
  */
 final class TokenMoves {
   private final List<String> places;
@@ -56,7 +57,10 @@ final class TokenMoves {
         });
   }
 
-  /** A move has no condition, so any Commit of it that is still on its way may take effect. */
+  /**
+   * Checks that no transaction reported as rejected has taken effect. Token moves are
+   * unconditional, so any of their Commit requests still in flight could succeed.
+   */
   void checkRefused(KeyHistory history) {
     for (String place : places) {
       for (Change change :

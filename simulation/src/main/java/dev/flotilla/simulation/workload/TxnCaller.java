@@ -16,11 +16,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of one client. If it numbers them itself, it retries through other balancers,
- * sends some to two at once, and repeats some long after their answer. All answers must agree.
+ * Sends the requests of one simulated transactional client. A client that assigns its own sequence
+ * numbers retries through other balancers, sends some requests to two balancers concurrently, and
+ * resends some long after they completed. All responses to one request must agree.
  */
 final class TxnCaller {
-  /** Most end while the resolver still waits, so that one abandoned lock stops few clients. */
+  /**
+   * The timeouts to choose from. Most expire before an abandoned lock is cleaned up, so that such a
+   * lock blocks few clients.
+   */
   private static final List<Integer> TIMEOUT_MILLIS =
       List.of(30, 30, 60, 60, 60, 60, 120, 120, 120, 120, 250, 250, 250, 500, 1_000, 5_000);
 
@@ -31,7 +35,9 @@ final class TxnCaller {
   private static final int MAX_REPEAT_MILLIS = 1_500;
 
   /**
-   * @param answer of a request that is {@link Ending#COMMITTED}
+   * The outcome of a request.
+   *
+   * @param answer the response if the request committed, and otherwise null
    */
   record Result(Ending ending, @Nullable KvAnswer answer) {}
 
@@ -50,7 +56,7 @@ final class TxnCaller {
     this.id = random.nextLong() | 1;
   }
 
-  /** Repeats no more requests that have their answer. */
+  /** Stops resending completed requests. */
   void stop() {
     stopped = true;
   }
@@ -79,7 +85,10 @@ final class TxnCaller {
     private int open;
     private boolean inDoubt;
 
-    /** The first that a group has given. Any other holds only for its own try. */
+    /**
+     * The first definitive response from a group. Failures are not kept, because each applies only
+     * to its own attempt.
+     */
     private @Nullable KvAnswer answer;
 
     Call(KvRequest request, @Nullable CallerIdentity identity, Consumer<Result> done) {
@@ -95,7 +104,7 @@ final class TxnCaller {
       Balancer to = world.balancers().get(balancer++ % world.balancers().size());
       int millis = TIMEOUT_MILLIS.get(random.nextInt(TIMEOUT_MILLIS.size()));
       CallOptions options = new CallOptions(millis * 1_000_000L, identity);
-      // Callbacks run as events of their own, because a future would swallow a violation.
+      // Run callbacks as separate events, because a future would swallow a violation.
       to.<KvAnswer>call(
           reply -> to.router().execute(request, options).thenAccept(reply),
           millis + GRACE_MILLIS,

@@ -16,15 +16,16 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** The keys and operations of simulated transactions. */
+/** Factory methods for the keys and operations of simulated transactions. */
 final class TxnOps {
   private static final int SHARES_SLOT_EVERY = 4;
 
   private TxnOps() {}
 
   /**
-   * Keys that lists and watches cover. At first they are in the groups in turn, and some share the
-   * slot of the one before.
+   * Returns keys with the prefix that the listing and watch checks cover. The keys are spread
+   * round-robin over the initial groups, except that every fourth shares the slot of the previous
+   * key.
    */
   static List<String> keys(Topology topology, String family, int count) {
     List<String> keys = new ArrayList<>();
@@ -45,7 +46,7 @@ final class TxnOps {
     return keys;
   }
 
-  /** Different items, in a random order. */
+  /** Returns up to {@code count} distinct items in random order. */
   static <T> List<T> some(List<T> items, int count, SplittableRandom random) {
     List<T> left = new ArrayList<>(items);
     List<T> chosen = new ArrayList<>();
@@ -85,10 +86,10 @@ final class TxnOps {
   }
 
   /**
-   * Reads keys at one instant.
+   * Reads the keys atomically.
    *
-   * @param done gets a {@link KvAnswer.Found} or {@link KvAnswer.Absent} for each key, or nothing
-   *     if the snapshot has failed
+   * @param done receives a {@link KvAnswer.Found} or {@link KvAnswer.Absent} for each key, or an
+   *     empty list if the read failed
    */
   static void snapshot(TxnCaller caller, List<String> keys, Consumer<List<KvAnswer>> done) {
     List<Command> gets = keys.stream().map(TxnOps::get).toList();
@@ -103,7 +104,7 @@ final class TxnOps {
                     : List.of()));
   }
 
-  /** Empty for an absent key. */
+  /** Returns the value that was read, or an empty string if the key is absent. */
   static String text(KvAnswer read) {
     return read instanceof KvAnswer.Found found ? found.value().toStringUtf8() : "";
   }

@@ -14,12 +14,18 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The clients that send transactions. Each run has its own mixture of their kinds. */
+/**
+ * The simulated clients that send transactions. Each run uses a different random mix of list
+ * appends, bank transfers, token moves and random operations.
+ */
 public final class TxnWorkload {
   private static final int MORE_CLIENTS = 3;
   private static final long READ_AGAIN_MILLIS = 100;
 
-  /** A client then begins its next request. Otherwise a few faults would end the load. */
+  /**
+   * How long a client waits for a response before moving on to its next request. Without this
+   * limit, a few faults would stall the whole workload.
+   */
   private static final long PATIENCE_MILLIS = 80;
 
   private final World world;

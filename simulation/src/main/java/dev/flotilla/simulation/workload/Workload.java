@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** All clients and watchers of a run, and the checks of what they saw. */
+/** All clients and watchers of a simulation run, and the checks of what they observed. */
 public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccWorkload {
   private static final int MAX_BURST_WRITES = 90;
 
@@ -21,7 +21,7 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
 
   abstract List<? extends SequentialClient> clients();
 
-  /** Checks the results of a group's state machines. */
+  /** Returns the checker for the results of a group's state machines. */
   public abstract CommandChecker checker(int group);
 
   /** Adds clients that check the balancers' caches. */
@@ -34,7 +34,7 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
     watchers.forEach(GroupWatcher::read);
   }
 
-  /** Clients finish their current operation and begin no new one. */
+  /** Lets the clients finish their current operations, and starts no new ones. */
   public final void stop() {
     clients().forEach(SequentialClient::stop);
   }
@@ -43,14 +43,17 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
     return clients().stream().noneMatch(client -> client.busy);
   }
 
-  /** What transactions have left to do; empty once that is nothing. */
+  /**
+   * Describes the transactions and cleanup work that are still outstanding, or returns an empty
+   * list if there are none.
+   */
   public List<String> unfinished() {
     return List.of();
   }
 
   /**
-   * Sends many writes through a balancer for a few seconds, so that the log of a leader that is cut
-   * off grows quickly. They are not part of the checked history.
+   * Sends many writes through a balancer for a few seconds, so that the log of an isolated leader
+   * grows quickly. The writes are not part of the checked history.
    */
   public final void burst(Balancer balancer) {
     SplittableRandom random = world.randomStream(8_000, ++bursts);

@@ -1,19 +1,21 @@
 package dev.flotilla.simulation.workload;
 
 /**
- * The parameters of the clients.
+ * The parameters of a simulation run's clients.
  *
- * @param clients at most 8, because more make histories too expensive to check
- * @param operations maximum per client
- * @param keys number of keys; each is checked alone
- * @param thinkMillis mean pause of a client between two operations
- * @param readPercent share of reads among a client's operations
- * @param comparePercent share of writes that have a condition
- * @param ownIdentityPercent share of clients that number their commands themselves and repeat them
- *     through other balancers
- * @param leasePercent share of lease reads
- * @param expiringPercent share of operations on keys with a time to live, which are not checked
- * @param sessionWindow number of answers that a slot keeps for each client
+ * @param clients the number of clients; at most 8, because more make histories too expensive to
+ *     check
+ * @param operations the maximum number of operations per client
+ * @param keys the number of keys, each of which is checked independently
+ * @param thinkMillis the mean pause between a client's operations
+ * @param readPercent the percentage of operations that are reads
+ * @param comparePercent the percentage of writes that are conditional
+ * @param ownIdentityPercent the percentage of clients that assign their own sequence numbers and
+ *     retry through other balancers
+ * @param leasePercent the percentage of reads that may use the leader's read lease
+ * @param expiringPercent the percentage of operations on keys with a TTL, which are not checked for
+ *     linearizability
+ * @param sessionWindow the number of responses that a slot keeps per client to deduplicate retries
  */
 public record WorkloadPlan(
     int clients,

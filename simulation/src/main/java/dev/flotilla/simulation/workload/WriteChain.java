@@ -18,8 +18,9 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 
 /**
- * Writes 1, 2, 3 and so on to keys of different groups and both keyspaces, each after the answer to
- * the one before. So a consistent copy of the cluster has a prefix of them.
+ * A simulated client that writes 1, 2, 3 and so on, each after the previous write is acknowledged.
+ * The keys are spread over the groups of the sharded store and an etcd-compatible keyspace (an MVCC
+ * group). Any consistent backup of the cluster must therefore contain a prefix of the writes.
  */
 public final class WriteChain {
   private static final int MAX_WRITES = 2_000;
@@ -28,7 +29,9 @@ public final class WriteChain {
   private static final int LEASE_EVERY = 30;
 
   /**
-   * @param ackedNanos {@link Long#MAX_VALUE} until it is answered
+   * A write of the chain.
+   *
+   * @param ackedNanos the time of the acknowledgement, or {@link Long#MAX_VALUE} until then
    */
   public record Write(int number, long sentNanos, long ackedNanos) {
     public ByteString key() {
@@ -39,7 +42,10 @@ public final class WriteChain {
       return ByteString.copyFromUtf8(String.valueOf(number));
     }
 
-    /** Whether its key is one of {@link Topology#KEYSPACE}, and not a sharded one. */
+    /**
+     * Returns whether the key is in the MVCC group {@link Topology#KEYSPACE} rather than the
+     * sharded store.
+     */
     public boolean isInKeyspace() {
       return number % 3 == 0;
     }
@@ -60,12 +66,15 @@ public final class WriteChain {
     this.keyspace = new GroupRequests(world, Topology.KEYSPACE, random.split());
   }
 
-  /** In the order of their numbers. */
+  /** Returns all writes so far, in order. */
   public List<Write> writes() {
     return List.copyOf(writes);
   }
 
-  /** The listener also learns which group has answered. */
+  /**
+   * Sets the listener that receives each acknowledged write and the id of the group that applied
+   * it.
+   */
   public void onAcked(BiConsumer<Write, Integer> listener) {
     onAcked = listener;
   }
@@ -79,7 +88,10 @@ public final class WriteChain {
     stopped = true;
   }
 
-  /** Writes without a pause for a while. A whole run at that speed would take long. */
+  /**
+   * Writes without pauses for the given time. Simulating a whole run at that rate would be too
+   * slow.
+   */
   public void hurry(long nanos) {
     hurryUntilNanos = world.timeline().nowNanos() + nanos;
     next();
@@ -93,7 +105,7 @@ public final class WriteChain {
     }
   }
 
-  /** A repeated write has the same key and value, so it needs no session. */
+  /** Sends or retries a write. Retries are idempotent, so they need no deduplication. */
   private void send(Write write) {
     if (write.isInKeyspace()) {
       if (write.number % LEASE_EVERY == 0) {
@@ -126,7 +138,9 @@ public final class WriteChain {
   }
 
   /**
-   * @param group 0 = the write has failed
+   * Handles the result of an attempt.
+   *
+   * @param group the group that applied the write, or 0 if the attempt failed
    */
   private void answered(Write write, int group) {
     if (group == 0) {
@@ -137,7 +151,7 @@ public final class WriteChain {
     Write acked = new Write(write.number, write.sentNanos, nowNanos);
     writes.set(write.number - 1, acked);
     busy = false;
-    // No process may end inside one of its own callbacks.
+    // Notify in a separate event, because a process must not be killed inside its own callback.
     world.timeline().after(0, () -> onAcked.accept(acked, group));
     world.afterMillis(
         nowNanos < hurryUntilNanos ? 0 : random.nextInt(2 * MEAN_PAUSE_MILLIS),

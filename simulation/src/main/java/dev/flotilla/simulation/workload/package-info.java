@@ -1,6 +1,7 @@
 /**
- * Simulated clients: operations, retries and checks of the responses. Kv classes use the sharded
- * store, and Mvcc classes use the MVCC store.
+ * Workload generation for the simulator: clients that send operations, retry them and check the
+ * responses. The {@code Kv} classes use the sharded store, and the {@code Mvcc} classes use the
+ * etcd-compatible MVCC store.
  */
 @NullMarked
 package dev.flotilla.simulation.workload;

@@ -8,7 +8,10 @@ import dev.flotilla.proto.client.v1.Request;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** A balancer: the real router over simulated streams. Its process can be killed and replaced. */
+/**
+ * A simulated balancer, which runs the production router over simulated connections. The balancer's
+ * process can be killed and restarted.
+ */
 public final class Balancer {
   private static final long MEMBERS_EVERY_NANOS = 500_000_000L;
 
@@ -33,28 +36,28 @@ public final class Balancer {
     return process.router();
   }
 
-  /** The process that runs now. */
+  /** Returns the currently running process. */
   public RouterProcess process() {
     return process;
   }
 
-  /** Adds to what runs in this process and in each later one, besides the router. */
+  /** Registers a listener that is called for the current process and for each restarted one. */
   public void onStart(Consumer<RouterProcess> listener) {
     onStart = onStart.andThen(listener);
     listener.accept(process);
   }
 
-  /** Sends a request to a node; it is answered exactly once, unless this process ends before. */
+  /** Sends a request to a node. The callback runs exactly once, unless this process ends first. */
   public void send(int node, Request.Builder request, Consumer<Reply> onReply) {
     process.send(node, request, onReply);
   }
 
   /**
-   * Makes a call as a client does, which cannot see this process end. Exactly one of the two
-   * callbacks runs.
+   * Makes a call on behalf of a remote client, which cannot observe this process ending. Exactly
+   * one of the two callbacks runs.
    *
-   * @param send sends the request, and passes its answer to the given consumer
-   * @param onTimeout runs if no answer came in time; a process that has ended answers nothing
+   * @param send sends the request, and passes the response to the given consumer
+   * @param onTimeout runs if no response arrives in time, including when the process has ended
    */
   public <T> void call(
       Consumer<Consumer<T>> send, long timeoutMillis, Consumer<T> onAnswer, Runnable onTimeout) {
@@ -79,14 +82,15 @@ public final class Balancer {
     restart(true);
   }
 
-  /** Whether it has the same hash ring as the nodes. */
+  /** Returns whether the balancer was started with the same hash ring as the nodes. */
   public boolean hasRightRing() {
     return rightRing;
   }
 
   /**
-   * Restarts with a table that assigns slots to the wrong groups. In a cluster with {@code meta} it
-   * keeps its last table instead, and learns of no move.
+   * Restarts with a slot table that assigns slots to the wrong groups. In a cluster with a metadata
+   * group, the balancer instead keeps its last layout (slot table and group members) and stops
+   * following slot migrations.
    */
   public void restartWithWrongRing() {
     restart(false);
@@ -135,7 +139,10 @@ public final class Balancer {
     return started;
   }
 
-  /** Polls the leaders for their members, in a cluster without the group {@code meta}. */
+  /**
+   * Periodically polls the leaders for their groups' members, in a cluster without a metadata
+   * group.
+   */
   private void followMembers(RouterProcess current) {
     world.hosts().forEach(host -> host.reportMembers(current.router()::learn));
     current.after(MEMBERS_EVERY_NANOS, () -> followMembers(current));

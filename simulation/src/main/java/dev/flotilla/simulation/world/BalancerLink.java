@@ -17,13 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A router's stream to a node, with the contract of the real one. Every request is answered exactly
- * once, by its deadline. The link itself answers NOT_APPLIED only when the request certainly did
- * not arrive.
+ * A router's simulated stream to a node, with the same contract as the gRPC stream. Every request
+ * gets exactly one reply by its deadline, and the link itself reports a command as NOT_APPLIED only
+ * if it certainly did not arrive. Roll calls (the balancer's ReadIndex-style quorum checks for
+ * cached reads) are additionally logged and checked.
  */
 final class BalancerLink implements NodeChannel {
 
-  /** Time until a refused connection is noticed. */
+  /** The time it takes to detect a refused connection. */
   private static final long REFUSAL_NANOS = 400_000;
 
   private record Pending(int group, boolean command, Consumer<Reply> onReply) {}
@@ -72,7 +73,10 @@ final class BalancerLink implements NodeChannel {
         isLogged ? process.rollCalls().sending(node, group, query).andThen(onReply) : onReply);
   }
 
-  /** The real stream measures this. Here it is known, which takes no message. */
+  /**
+   * Returns the round-trip time directly from the simulated network, whereas the real stream
+   * measures it.
+   */
   @Override
   public long roundTripNanos() {
     return Math.max(1, 2 * world.network().distances().oneWayNanos(balancer, node));
@@ -83,7 +87,7 @@ final class BalancerLink implements NodeChannel {
     world.filter().pass(process, node, request, taker, filtered -> send(request, filtered));
   }
 
-  /** Whether the balancer uses the node. Requests to an unused node fail immediately. */
+  /** Sets whether the balancer uses the node. Requests to an unused node fail immediately. */
   void setWanted(boolean now) {
     wanted = now;
   }
@@ -133,7 +137,8 @@ final class BalancerLink implements NodeChannel {
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
     Request request = batch.getRequests(0);
     ReplyChannel channel = new ReplyChannel(host, sentOn, request);
-    // A node calls meta as a client does, and the other groups through the service Control.
+    // A node calls the metadata group as an ordinary client, and the other groups through the
+    // internal Control service.
     if (Topology.isNode(balancer) && request.getGroup() != Topology.META) {
       host.runtime().submitOwn(channel, batch);
     } else {
@@ -141,7 +146,10 @@ final class BalancerLink implements NodeChannel {
     }
   }
 
-  /** The connection is lost. Requests that were sent on it may have arrived or not. */
+  /**
+   * Handles the loss of a connection by failing its pending requests, which may or may not have
+   * arrived.
+   */
   void reset(int lostConnection) {
     if (lostConnection != connection || closed) {
       return;
@@ -160,7 +168,7 @@ final class BalancerLink implements NodeChannel {
     reset(connection);
   }
 
-  /** The balancer's process has ended; pending requests are dropped. */
+  /** Drops the pending requests after the balancer's process has ended. */
   void close() {
     closed = true;
     pending.clear();
@@ -186,14 +194,16 @@ final class BalancerLink implements NodeChannel {
     }
   }
 
-  /** Returns replies on one connection, from one process of the node. */
+  /** Carries replies from one process of the node back over one connection. */
   private final class ReplyChannel implements ClientChannel {
     private final Host host;
     private final int generation;
     private final int sentOn;
     private final int group;
 
-    /** The state when a lease or linearizable read arrived; null for other requests. */
+    /**
+     * The replica's state when a lease or linearizable read arrived, or null for other requests.
+     */
     private final RunObserver.@Nullable ReadArrival arrival;
 
     private final Consumer<Reply> checkRollCall;

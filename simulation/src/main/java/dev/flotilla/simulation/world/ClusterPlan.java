@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The cluster of a run, and the configuration of its nodes.
+ * The topology and node configuration of a simulated cluster.
  *
- * @param driftPerMillion maximum drift of a machine's monotonic clock, in either direction
- * @param maxWakeDelayNanos maximum time that a thread with work waits for a processor
- * @param restartMillis delay before a process that exited is restarted
- * @param applyThreads of each node
+ * @param driftPerMillion the maximum drift of a machine's monotonic clock, in either direction
+ * @param maxWakeDelayNanos the maximum time that a runnable thread waits for a CPU
+ * @param restartMillis the delay before a process that exited is restarted
+ * @param applyThreads the number of threads per node that apply entries to state machines
  */
 public record ClusterPlan(
     Topology topology,
@@ -26,7 +26,7 @@ public record ClusterPlan(
     int restartMillis,
     int applyThreads) {
 
-  /** Each node has one thread for its state machines. */
+  /** Creates a plan with one apply thread per node. */
   public ClusterPlan(
       Topology topology,
       RaftOptions raft,

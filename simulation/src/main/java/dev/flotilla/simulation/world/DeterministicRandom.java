@@ -1,8 +1,9 @@
 package dev.flotilla.simulation.world;
 
 /**
- * Random numbers that do not depend on the order of draws. Each is a function of the seed and of
- * its purpose, so removing one event from a run does not change the numbers of the others.
+ * A counter-based random number generator. Each number is a pure function of the seed, a stream id
+ * that identifies its purpose, and an index. Removing one event from a simulation run therefore
+ * does not change the numbers of unrelated events.
  */
 public final class DeterministicRandom {
   private static final long GOLDEN = 0x9e3779b97f4a7c15L;
@@ -13,22 +14,22 @@ public final class DeterministicRandom {
     this.seed = mix(seed + GOLDEN);
   }
 
-  /** The n-th number for a purpose. */
+  /** Returns the n-th random number of a stream. */
   public long roll(long purpose, long n) {
     return mix(seed ^ mix(purpose * GOLDEN ^ mix(n + GOLDEN)));
   }
 
-  /** Converts a number to a fraction from 0 to 1, exclusive. */
+  /** Maps a random number to a fraction in [0, 1). */
   public static double share(long roll) {
     return (roll >>> 11) * 0x1.0p-53;
   }
 
-  /** Derives another number. */
+  /** Derives another random number from the given one. */
   public static long next(long roll) {
     return mix(roll + GOLDEN);
   }
 
-  /** Converts a number to one from 0 to the bound, exclusive. */
+  /** Maps a random number to the range [0, bound). */
   public static long below(long roll, long bound) {
     return bound <= 1 ? 0 : Long.remainderUnsigned(roll, bound);
   }

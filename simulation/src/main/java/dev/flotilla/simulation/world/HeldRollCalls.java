@@ -5,8 +5,9 @@ import java.util.Deque;
 import java.util.SplittableRandom;
 
 /**
- * Delivers some roll calls in the middle of a pass, when it sends or syncs. A node answers them on
- * the network's threads, which do not wait for a pass to end.
+ * Delays some roll calls (a balancer's ReadIndex-style quorum checks) so that they arrive in the
+ * middle of a node's event-loop iteration, when the node sends a message or syncs. A real node
+ * handles roll calls on its network threads, concurrently with the event loop.
  */
 final class HeldRollCalls {
   private static final long MAX_HOLD_NANOS = 3_000_000;
@@ -37,7 +38,10 @@ final class HeldRollCalls {
             });
   }
 
-  /** A thread of the node is about to wait for the disk, or has just told a peer something. */
+  /**
+   * Delivers the delayed roll calls. Called when a thread of the node is about to wait for the
+   * disk, or has just sent a message to a peer.
+   */
   void release() {
     while (!held.isEmpty()) {
       world.marks().hitOnce(Mark.ROLL_CALL_INSIDE_A_PASS);

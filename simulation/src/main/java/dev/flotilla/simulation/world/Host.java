@@ -27,18 +27,25 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A machine: a disk and clocks that persist, and a node process that starts and ends. */
+/**
+ * A simulated machine, whose disk and clocks outlive the node processes that run on it. The node's
+ * threads run in passes: each pass is one iteration of a thread's loop, executed as a single
+ * simulation event.
+ */
 public final class Host {
-  /** The thread that runs the event loop. */
+  /** The name of the thread that runs the node's event loop. */
   public static final String LOOP = "loop";
 
-  /** A hundredth of a disk that other programs use too. */
+  /** The size of one percent of a disk that is shared with other programs. */
   private static final long DISK_PERCENT_BYTES = 1L << 30;
 
-  /** Keeps the random streams of a node's appliers apart from each other and from all others. */
+  /**
+   * The spacing that keeps the random stream ids of a node's apply threads distinct from each other
+   * and from all other streams.
+   */
   private static final long APPLIER_STREAM_STEP = 1L << 40;
 
-  /** One node process. */
+  /** A running node process, identified by the host's start count when it started. */
   private record NodeProcess(
       int generation,
       NodeEnvironment environment,
@@ -46,7 +53,7 @@ public final class Host {
       NodePort port,
       List<SimulatedThread> threads) {}
 
-  /** Why a process ended by itself. */
+  /** The exit code and reason of a process that exited without being killed. */
   public record Exit(int code, String reason) {}
 
   private final World world;
@@ -54,7 +61,10 @@ public final class Host {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDisk diskFaults = new HostDisk(this);
   private final HostTroubles troubles = new HostTroubles();
+
+  /** The balancers' quorum checks for cached reads that wait to be delivered during a pass. */
   final HeldRollCalls rollCalls;
+
   private final HostClock clock;
   private final HostReplicas replicas;
   private @Nullable RouterProcess router;
@@ -84,7 +94,7 @@ public final class Host {
     return id;
   }
 
-  /** The groups with a replica on this host, whether it is up or down. */
+  /** Returns the groups that have a replica on this host, even while the node is down. */
   public List<Integer> groups() {
     return world.groupsOf(id);
   }
@@ -105,7 +115,7 @@ public final class Host {
     return troubles;
   }
 
-  /** Whether the machine has not joined the cluster yet, or is gone for good. */
+  /** Returns whether the machine has not joined the cluster yet or has been destroyed. */
   public boolean isOff() {
     return off;
   }
@@ -120,13 +130,13 @@ public final class Host {
     start();
   }
 
-  /** Ends the machine for good, without a word to its peers. */
+  /** Destroys the machine permanently, without notifying its peers. */
   public void die() {
     off = true;
     losePower(true);
   }
 
-  /** 0 while the node is down. */
+  /** Returns the time since the node started, or 0 while it is down. */
   public long uptimeNanos() {
     return process == null ? 0 : world.timeline().nowNanos() - startedNanos;
   }
@@ -135,7 +145,6 @@ public final class Host {
     return pausedUntilNanos > world.timeline().nowNanos();
   }
 
-  /** The number of starts of the node. */
   public int startCount() {
     return startCount;
   }
@@ -144,7 +153,7 @@ public final class Host {
     return disk;
   }
 
-  /** The current state of a replica; null when the node is down. */
+  /** Returns the current state of a replica, or null if the node is down. */
   public @Nullable ReplicaView view(int group) {
     return process == null ? null : process.runtime().loop().view(group);
   }
@@ -162,7 +171,7 @@ public final class Host {
     return replicas;
   }
 
-  /** Gives the running process a router, which ends with it. */
+  /** Creates a router that lives as long as the running process. */
   public RouterProcess openRouter(Layout layout) {
     router =
         new RouterProcess(
@@ -170,7 +179,7 @@ public final class Host {
     return router;
   }
 
-  /** Null when the node is down, or the cluster has no control plane. */
+  /** Returns the router, or null if the node is down or the cluster has no control plane. */
   public @Nullable RouterProcess router() {
     return router;
   }
@@ -190,17 +199,17 @@ public final class Host {
     return process;
   }
 
-  /** Why the last process ended, if it ended by itself; else null. */
+  /** Returns why the last process exited, or null if it was killed or is still running. */
   public @Nullable Exit exit() {
     return exit;
   }
 
-  /** Whether an I/O error was injected since the last start, or disk space is limited. */
+  /** Returns whether an I/O error was injected since the last start, or disk space is limited. */
   public boolean hasStorageFault() {
     return storageFailed || spaceLimited;
   }
 
-  /** Whether the node has lost or corrupt data, and has not rejoined its groups yet. */
+  /** Returns whether the node has lost or corrupt data and has not rejoined its groups yet. */
   public boolean isDamaged() {
     return damaged;
   }
@@ -247,7 +256,10 @@ public final class Host {
     return process == null ? null : process.port().receiver();
   }
 
-  /** Reports the members of the groups this node leads, as a real node does to {@code meta}. */
+  /**
+   * Reports the members of the groups that this node leads, as a real node does to the metadata
+   * group.
+   */
   void reportMembers(BiConsumer<Integer, Members> listener) {
     if (process != null) {
       var _ =
@@ -269,7 +281,7 @@ public final class Host {
     pausedUntilNanos = Math.max(pausedUntilNanos, world.timeline().nowNanos() + nanos);
   }
 
-  /** Limits the free space of the disk; negative = unlimited. */
+  /** Limits the disk's free space. A negative value removes the limit. */
   public void setFreeBytes(long bytes) {
     disk.setQuotaBytes(Long.MAX_VALUE);
     spaceLimited = bytes >= 0;
@@ -284,12 +296,12 @@ public final class Host {
     disk.setTotalBytes(shared ? 100 * DISK_PERCENT_BYTES : 0);
   }
 
-  /** The lowest limit that {@link #setFreeBytes} has set in this run. */
+  /** Returns the lowest limit that {@link #setFreeBytes} has set in this run. */
   public long leastFreeBytes() {
     return leastFreeBytes;
   }
 
-  /** Lets other programs use a share of a large disk. The node still has room to write. */
+  /** Simulates other programs using part of a large disk. The node still has space to write. */
   public void setUsedDiskPercent(int percent) {
     troubles.setUsedDiskPercent(percent);
     setFreeBytes(-1);
@@ -342,7 +354,7 @@ public final class Host {
       world.observer().ended(this, "could not start: " + e);
       disk.kill();
       if (damaged && !hasStorageFault()) {
-        wipe(); // as the operator is advised to do
+        wipe(); // as the manual advises operators to do
       }
       startLater();
       return;
@@ -374,7 +386,7 @@ public final class Host {
     world.afterMillis(world.plan().restartMillis(), this::start);
   }
 
-  /** Kills the process. Everything it wrote stays. */
+  /** Kills the process. All written data survives, even if it was not synced. */
   public void kill() {
     disk.kill();
     end("killed", true);
@@ -408,10 +420,11 @@ public final class Host {
   /**
    * Kills the process and flips a bit of a file.
    *
-   * @param roll selects the file, the byte and the bit
+   * @param roll a random number that selects the file, the byte and the bit
    */
   public void flipBit(long roll) {
-    // Skips a log that is not sealed: damage in its tail would look like a torn write.
+    // Skip the WAL unless it is sealed (a later record proves each record durable), because damage
+    // in its tail would otherwise look like a torn write.
     boolean sealed = process != null && process.runtime().loop().isLogSealed();
     kill();
     changeDisk(this::syncAllFiles);

@@ -3,13 +3,14 @@ package dev.flotilla.simulation.world;
 import dev.flotilla.raft.env.Clock;
 
 /**
- * The clocks of one machine. The monotonic clock runs at its own rate; faults set the wall clock. A
- * slow disk operation advances both within the pass that waits for it.
+ * The clocks of one simulated machine. The monotonic clock drifts at a fixed rate, and faults can
+ * make the wall clock jump. A slow disk operation advances both clocks within the simulation event
+ * that waits for it.
  */
 public final class HostClock implements Clock {
   private static final long PER_MILLION = 1_000_000L;
 
-  /** 2030-01-01, in milliseconds. */
+  /** The wall-clock time at which a run starts: 2030-01-01, in epoch milliseconds. */
   private static final long WALL_ORIGIN_MILLIS = 1_893_456_000_000L;
 
   private final Timeline timeline;
@@ -39,17 +40,17 @@ public final class HostClock implements Clock {
         + (timeline.nowNanos() + diskDelayNanos) / PER_MILLION;
   }
 
-  /** The instant of the timeline at which a wall clock that has never jumped shows this time. */
+  /** Returns the virtual time at which a correct wall clock shows the given time. */
   public static long timelineNanos(long wallMillis) {
     return (wallMillis - WALL_ORIGIN_MILLIS) * PER_MILLION;
   }
 
-  /** What a wall clock that has never jumped shows at an instant of the timeline. */
+  /** Returns what a correct wall clock shows at the given virtual time. */
   public static long wallMillisAt(long timelineNanos) {
     return WALL_ORIGIN_MILLIS + timelineNanos / PER_MILLION;
   }
 
-  /** How far faults have set the wall clock ahead. */
+  /** Returns how far faults have set the wall clock ahead. */
   public long wallOffsetMillis() {
     return wallOffsetMillis;
   }
@@ -65,14 +66,14 @@ public final class HostClock implements Clock {
   }
 
   /**
-   * An upper bound for all times that this wall clock has shown: the time with its largest offset
-   * so far.
+   * Returns an upper bound for all times that this wall clock has shown: the current time with the
+   * largest offset so far.
    */
   public long latestWallMillis() {
     return WALL_ORIGIN_MILLIS + maxWallOffsetMillis + timeline.nowNanos() / PER_MILLION;
   }
 
-  /** Adds a simulated disk delay to the current pass. */
+  /** Adds a simulated disk delay to the current event. */
   void waitInside(long nanos) {
     diskDelayNanos += nanos;
   }
@@ -81,7 +82,7 @@ public final class HostClock implements Clock {
     return diskDelayNanos;
   }
 
-  /** Returns and resets the current pass's total delay. */
+  /** Returns and resets the total disk delay of the current event. */
   long takeDiskDelayNanos() {
     long waited = diskDelayNanos;
     diskDelayNanos = 0;

@@ -4,9 +4,15 @@ import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.env.SimulatedDisk.Operation;
 import java.io.IOException;
 
-/** The faults of a host's disk. They are disabled while a check reads the disk. */
+/**
+ * Injects faults into a simulated host's disk operations. Faults are suspended while an invariant
+ * check reads the disk.
+ */
 public final class HostDisk implements SimulatedDisk.Faults {
-  /** A power loss in the middle of a pass. An Error, so that the node does not catch it. */
+  /**
+   * Signals a power loss in the middle of a disk operation. Extends {@link Error} so that the node
+   * does not catch it.
+   */
   static final class PowerCut extends Error {
     private static final long serialVersionUID = 1L;
 
@@ -16,8 +22,8 @@ public final class HostDisk implements SimulatedDisk.Faults {
   }
 
   /**
-   * Caps the sync delay of one pass or start. Each is a single event, so its delay cannot be
-   * shortened when the fault ends.
+   * Caps the total fsync delay of one loop iteration or node start. Each is a single simulation
+   * event, so its delay cannot be shortened when the fault ends.
    */
   private static final long MAX_WAIT_NANOS = 10_000_000_000L;
 
@@ -44,7 +50,7 @@ public final class HostDisk implements SimulatedDisk.Faults {
     return syncNanos > 0;
   }
 
-  /** Cuts the power before the Nth write, sync, rename or delete from now; 0 = never. */
+  /** Cuts the power before the Nth write, sync, rename or delete from now, or never if N is 0. */
   public void cutPowerAfter(int operations) {
     operationsToPowerCut = operations;
   }

@@ -15,16 +15,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas that a host opens when its node starts, and those that it opens and deletes later.
+ * Manages the replicas of a simulated host: those opened when its node starts, and those opened and
+ * deleted while it runs.
  */
 public final class HostReplicas {
-  /** A batch of plain writes may hold the roots of several hashes. */
+  /**
+   * The command size limit, large enough for a batch of writes that contains the B+tree root pages
+   * of several Redis hashes.
+   */
   private static final int MAX_COMMAND_BYTES = 48 << 10;
 
-  /** The table of slots is one value in {@code meta}. */
+  /**
+   * The command size limit of the metadata group, which stores the whole slot table as one value.
+   */
   public static final int MAX_META_COMMAND_BYTES = 64 << 10;
 
-  /** How a replica without data begins; see {@link ReplicaSpec}. */
+  /** The bootstrap parameters of a replica that has no data yet; see {@link ReplicaSpec}. */
   private record Origin(Membership founders, boolean isNew) {}
 
   private final World world;
@@ -33,7 +39,7 @@ public final class HostReplicas {
   private final Map<Integer, StateMachine> stateMachines = new TreeMap<>();
   private final Map<Integer, Origin> origins = new TreeMap<>();
 
-  /** Groups whose deletion has begun, so that a start does not open them. */
+  /** The groups whose replicas are being deleted, and must not be reopened at a restart. */
   private final Set<Integer> leaving = new TreeSet<>();
 
   HostReplicas(World world, Host host, World.MachineFactory machines) {
@@ -49,7 +55,7 @@ public final class HostReplicas {
     return stateMachines.get(group);
   }
 
-  /** The groups whose replicas have locks or decisions of transactions. */
+  /** Returns the groups whose replicas store transaction locks or commit decisions. */
   public Set<Integer> unfinishedGroups() {
     Set<Integer> groups = new TreeSet<>();
     stateMachines.forEach((group, machine) -> {
@@ -60,12 +66,15 @@ public final class HostReplicas {
     return groups;
   }
 
-  /** A node that has lost its disk must not found its groups again (H50). */
+  /**
+   * Prevents a node that has lost its disk from bootstrapping its groups again (H50 in
+   * docs/internals/hazards.md).
+   */
   void diskLost() {
     origins.replaceAll((_, origin) -> new Origin(origin.founders(), false));
   }
 
-  /** The replicas that a new process opens. */
+  /** Returns the replicas that a new process must open. */
   List<ReplicaSpec> atStart() {
     stateMachines.clear();
     return host.groups().stream()
@@ -74,7 +83,7 @@ public final class HostReplicas {
         .toList();
   }
 
-  /** Notes the deletions that the start has completed. */
+  /** Records the replica deletions that startup recovery has completed. */
   void recovered(NodeRuntime runtime) {
     leaving.stream()
         .filter(group -> !runtime.storedGroups().contains(group))

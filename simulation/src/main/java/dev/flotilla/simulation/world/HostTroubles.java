@@ -1,6 +1,9 @@
 package dev.flotilla.simulation.world;
 
-/** The faults of a host that only health and the planner notice. */
+/**
+ * The faults of a simulated host that affect only health monitoring and replica placement. Both run
+ * in the driver, the control loop on the metadata group's leader.
+ */
 public final class HostTroubles {
   private static final long ANSWERS_NANOS = 25_000_000L;
 
@@ -11,14 +14,15 @@ public final class HostTroubles {
 
   HostTroubles() {}
 
-  /** The driver's thread will do nothing for this long, while the rest of the node works. */
+  /** Schedules a stall of the driver's thread, during which the rest of the node keeps running. */
   public void stallDriver(long nanos) {
     nextStallNanos = nanos;
   }
 
   /**
-   * The driver asks for reports. A stall begins between their arrival and their assessment, so that
-   * the driver judges the nodes right after it.
+   * Called when the driver requests the nodes' status reports. A scheduled stall starts after the
+   * reports arrive but before they are evaluated, so that the driver assesses the nodes right after
+   * the stall.
    */
   public void driverAsks(Timeline timeline) {
     long nanos = nextStallNanos;
@@ -36,7 +40,7 @@ public final class HostTroubles {
     return driverStalledUntilNanos;
   }
 
-  /** Holds back the node's answers to calls for its status. */
+  /** Delays the node's responses to status requests. */
   public void setReportDelayNanos(long nanos) {
     reportDelayNanos = nanos;
   }
@@ -45,7 +49,7 @@ public final class HostTroubles {
     return reportDelayNanos;
   }
 
-  /** The share of the disk that other programs use. */
+  /** Returns the percentage of the disk that other programs use. */
   public int usedDiskPercent() {
     return usedDiskPercent;
   }
@@ -54,7 +58,10 @@ public final class HostTroubles {
     usedDiskPercent = percent;
   }
 
-  /** A stalled driver waits to the end, so that its tasks stay in order. */
+  /**
+   * Ends the faults. A stall in progress is not shortened, so that the driver's tasks stay in
+   * order.
+   */
   void heal() {
     nextStallNanos = 0;
     reportDelayNanos = 0;

@@ -10,13 +10,13 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a cache whom to ask as a group's leader. Its reads must be right whatever it hears, so this
- * is at times ahead of the router, and at times behind.
+ * Supplies a balancer's read cache with the presumed leader of each group. Cached reads must be
+ * correct with any hint, so the hints are randomly newer or older than the router's view.
  */
 final class LeaderGuesses implements IntFunction<GroupView.@Nullable Leader> {
   private static final long CHOICE_NANOS = 40_000_000;
 
-  /** For so long after an election, the old leader may still be named. */
+  /** How long after an election the previous leader may still be returned. */
   private static final long MEMORY_NANOS = 2_000_000_000;
 
   private static final class Group {
@@ -24,7 +24,7 @@ final class LeaderGuesses implements IntFunction<GroupView.@Nullable Leader> {
     GroupView.@Nullable Leader former;
     long electedNanos;
 
-    /** Null = the router's. */
+    /** The current hint, or null to use the router's view. */
     GroupView.@Nullable Leader chosen;
 
     long chosenUntilNanos;

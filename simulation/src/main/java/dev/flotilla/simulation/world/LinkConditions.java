@@ -1,15 +1,16 @@
 package dev.flotilla.simulation.world;
 
 /**
- * The behaviour of links. Rates are per million messages.
+ * The latency and fault rates of the simulated network's links. Rates are per million messages.
  *
- * @param delayNanos minimum delay
- * @param spreadNanos maximum random addition to the delay
- * @param lossPerMillion messages that are lost (between nodes) or reset the connection (to clients)
- * @param repeatPerMillion messages that are delivered twice
- * @param replayPerMillion messages that are delivered again much later
- * @param slowPerMillion messages with an extra delay
- * @param slowNanos maximum extra delay
+ * @param delayNanos the minimum delay
+ * @param spreadNanos the maximum random addition to the delay
+ * @param lossPerMillion the rate of messages that are lost (between nodes) or reset the connection
+ *     (to clients)
+ * @param repeatPerMillion the rate of messages that are delivered twice
+ * @param replayPerMillion the rate of messages that are delivered again much later
+ * @param slowPerMillion the rate of messages with an extra delay
+ * @param slowNanos the maximum extra delay
  * @param ordered whether messages arrive in the order in which they were sent
  */
 public record LinkConditions(
@@ -22,7 +23,7 @@ public record LinkConditions(
     long slowNanos,
     boolean ordered) {
 
-  /** A good local network. */
+  /** A fast local network without faults. */
   public static final LinkConditions CALM =
       new LinkConditions(100_000, 200_000, 0, 0, 0, 0, 0, true);
 }

@@ -1,8 +1,10 @@
 package dev.flotilla.simulation.world;
 
 /**
- * Coverage marks: conditions that must occur in some runs. A mark that is never hit reveals a gap
- * in the simulation.
+ * Coverage marks: situations that must occur in at least some simulation runs. A mark that is never
+ * hit reveals a gap in the simulation. The names appear in the output of {@code flotilla simulate}.
+ * In a name, "met" means "encountered", a pass is one iteration of a node's thread, and "meta" is
+ * the metadata group.
  */
 public enum Mark {
   // Elections
@@ -41,14 +43,17 @@ public enum Mark {
   STATE_BEHIND_LOG_AT_START,
   LOG_OF_SEVERAL_SEGMENTS,
   START_FAILED,
+  /** A node exited because of an I/O error. */
   EXIT_70,
   DISK_FULL_REFUSAL,
+  /** A state machine could not apply an entry because the disk was full. */
   NO_ROOM_TO_APPLY,
   SLOW_DISK_COST_THE_LEADERSHIP,
+  /** A node with lost or corrupt data rejoined its groups. */
   DAMAGED_REPLICA_WHOLE_AGAIN,
   DAMAGE_REFUSED_AT_START,
   REPLICA_TOOK_ANOTHER_IDENTITY,
-  // Members
+  // Membership changes
   MEMBERS_CHANGED,
   CHANGE_OF_MEMBERS_REFUSED,
   JOINT_MEMBERSHIP,
@@ -59,7 +64,7 @@ public enum Mark {
   MESSAGE_LOST,
   MESSAGE_REPEATED,
   OLD_MESSAGE_REPLAYED,
-  // Requests
+  // Requests. A session stores a client's responses by sequence number, to deduplicate retries.
   REDIRECTED,
   RETRIED,
   COMMAND_UNKNOWN,
@@ -75,6 +80,7 @@ public enum Mark {
   COMPARE_SUCCEEDED,
   COMPARE_FAILED,
   COUNTER_ADDED,
+  /** A delete or a TTL update returned the key's value. */
   VALUE_TAKEN,
   COUNTER_OUT_OF_BOUNDS,
   KEY_EXPIRED,
@@ -82,19 +88,23 @@ public enum Mark {
   READ_ABSENT,
   READ_AFTER_CHANGE_OF_LEADER,
   LEASE_READ_ANSWERED,
+  /** A watcher's long poll of the sharded store returned. */
   CHANGES_AWAITED,
+  /** A watcher requested changes that the replica no longer had. */
   CHANGES_FORGOTTEN,
-  // MVCC store
+  // The etcd-compatible MVCC store
   TRANSACTION_WROTE,
   TRANSACTION_REFUSED,
   STORE_LEASE_RENEWED,
   STORE_LEASE_ENDED,
   PAST_REVISION_READ,
   COMPACTED_REVISION_REFUSED,
+  /** A watcher's long poll of the MVCC store returned. */
   NEWS_AWAITED,
   WATCH_OUTRUN_BY_COMPACTION,
 
-  // Groups and nodes come and go
+  // Adding and removing groups and nodes. The driver is the control loop on the metadata group's
+  // leader.
   REPLICA_OPENED_WHILE_RUNNING,
   REPLICA_DELETED,
   GROUP_ADDED,
@@ -107,13 +117,15 @@ public enum Mark {
   META_REPLICA_MOVED,
   TWO_DRIVERS,
 
-  // Moves of slots
+  // Moves (slot migrations). The source freezes the slots, the target seals (verifies) its copy,
+  // and the group that does not keep the slots trims (deletes) their records.
   MOVE_COMMITTED,
   MOVE_ABORTED,
   FROZEN_MOVE_ABORTED,
   SEALED_MOVE_ABORTED,
   PARALLEL_MOVES,
   MOVE_WAITED_FOR_CLOCKS,
+  /** The target could not seal its copy until its clock had reached the source's. */
   SEAL_WAITED_FOR_TIME,
 
   SATURATED_SLOT_MOVED,
@@ -127,7 +139,7 @@ public enum Mark {
   POWER_LOST_IN_TRIM,
   TARGET_DISK_FULL,
 
-  // Clients during moves
+  // Clients during moves. An old client is one of release 0.1.
   SLOT_MOVING_ANSWERED,
   RETRY_ANSWERED_BY_NEW_OWNER,
   UNSERVED_SLOT_READ,
@@ -138,7 +150,7 @@ public enum Mark {
   OLD_CLIENT_LISTED,
   OLD_CLIENT_REFUSED,
 
-  // Health and the planner
+  // Failure detection, and the steps of the planner, which places replicas and leaders.
   NODE_JOINED,
   NODE_GONE,
   ZONE_GONE,
@@ -152,15 +164,20 @@ public enum Mark {
   LEADER_EVACUATED,
   VOTER_REPAIRED,
   VOTER_DRAINED,
+  /** A voter was relocated to spread its group over more zones. */
   VOTER_SPREAD,
   REPLICA_BALANCED,
   LEADER_BALANCED,
+  /** The planner changed a group's share of the slots. */
   SHARE_CHANGED,
   REPLICA_MOVE_GIVEN_UP,
   STEP_WAITED,
+  /** The nodes' final replica and leader counts differed by at most one. */
   ENDED_WITHIN_ONE_OF_EVEN,
 
-  // Backups
+  // Backups. The agent (the backup process) writes to a target (a storage location). A cut is a
+  // consistent set of log positions, one per group.
+  /** An attempt to take a cut failed. */
   CUT_VOID,
   CUT_RESTORED_FROM_ARCHIVE,
   CUT_RESTORED_FROM_LOGS,
@@ -168,6 +185,7 @@ public enum Mark {
 
   CUT_WITH_FROZEN_SLOTS,
   CUT_WITH_CLOCKS_AN_HOUR_APART,
+  /** The end of the archived logs was restored. */
   END_RESTORED,
   RESTORED_INTO_OTHER_GROUPS,
   OBJECT_SHARED,
@@ -177,6 +195,7 @@ public enum Mark {
   GAP_IN_ARCHIVE,
   TARGET_DOWN,
   AGENT_KILLED,
+  /** A group's state was recovered from its only surviving replica. */
   SURVIVOR_RECOVERED,
   UNCOMMITTED_ENTRY_RECOVERED,
 
@@ -185,12 +204,14 @@ public enum Mark {
   BATCH_ANSWERED_FROM_SESSION,
   WRITE_OF_BATCH_SKIPPED,
 
-  // Transactions on sharded keys
+  // Two-phase commit on sharded keys. Commit stores a decision, Resolve releases the locks, and
+  // Forget deletes the decision. A slot's fence rejects the Commit of an aborted attempt.
   TXN_IN_ONE_GROUP,
   TXN_DECIDED,
   FAILURE_OF_PREPARE_STORED,
   COMMIT_ANSWERED_FROM_SESSION,
   ANSWER_OF_ANOTHER_ATTEMPT,
+  /** A request with one sequence number was sent through two routers concurrently. */
   NUMBER_AT_TWO_ROUTERS,
   TXN_OUTCOME_UNKNOWN,
   SNAPSHOT_TOOK_LOCKS,
@@ -198,11 +219,13 @@ public enum Mark {
   WRITE_MET_LOCK,
   READ_MET_LOCK,
   LIST_MET_LOCK,
+  /** A read ignored a lock that was acquired after the read began. */
   READ_PASSED_LATER_LOCK,
   LOCKED_UNTIL_DEADLINE,
   TXN_STEP_CAME_LATE,
   PREPARE_MET_OWN_LOCK,
   LATE_PREPARE_LOCKED_AGAIN,
+  /** A Resolve dropped a lock of a duplicate Prepare, which the decision does not list. */
   LOCK_OF_ANOTHER_NUMBER_DROPPED,
   ATTEMPT_ABORTED,
   ABORT_FOUND_DECISION,
@@ -223,7 +246,8 @@ public enum Mark {
   CUT_WITH_LOCKS,
   COMMIT_REFUSED_AFTER_RESTORE,
 
-  // The Redis port
+  // Redis. A claim is a key reservation, a copy is an entry of a client-side cache, and a part is a
+  // page of a collection's B+tree.
   REDIS_CONFLICT,
   REDIS_YIELDED_TO_CLAIM,
   REDIS_BATCH_SPLIT,
@@ -237,7 +261,9 @@ public enum Mark {
   PARTS_IN_MOVED_SLOT,
   PARTS_RESTORED,
 
-  // Large transactions
+  // Large transactions (two-phase locking with wait-die), run for large jobs (Redis commands). An
+  // intent is a stored lock with a pending write, a header groups an attempt's intents in one slot,
+  // and staged pages are stored before the commit.
   LARGE_TXN_DECIDED,
   LARGE_STEP_FENCED,
   LARGE_COMMIT_FENCED,
@@ -246,6 +272,7 @@ public enum Mark {
   YOUNGER_ATTEMPT_DIED,
   INTENT_QUEUED,
   WRITE_MET_INTENT,
+  /** A key's TTL elapsed while a large transaction was removing that TTL. */
   KEY_DUE_UNDER_INTENT,
   NEW_PAGES_STAGED,
   EDITED_PAGES_STAGED,
@@ -265,14 +292,17 @@ public enum Mark {
 
   // Quotas
   KEY_EVICTED,
+  /** A key that was selected for eviction was not deleted. */
   VICTIM_SPARED,
   WRITE_BEYOND_QUOTA,
   QUOTA_IN_SNAPSHOT,
   QUOTA_RESTORED,
 
-  // Roll calls and caches
+  // Read caches. A roll call is a balancer's ReadIndex-style quorum check, which also reads the
+  // journal (the log of invalidated keys) from a cursor.
   CACHE_HIT,
   CACHE_EMPTIED,
+  /** The cache could not serve a read, and left it to the leader. */
   CACHE_PASSED_READ_ON,
   CACHED_READ_OF_SEVERAL_GROUPS,
   ROLL_CALL_INSIDE_A_PASS,
@@ -280,17 +310,21 @@ public enum Mark {
   ROLL_CALL_OF_JOINT_VOTERS,
   ROLL_CALL_MET_ANOTHER_REPLICA,
   CURSOR_OVERRUN,
+  /** The leader restarted its invalidation log within one term. */
   JOURNAL_BEGUN_ANEW,
   KEY_LEFT_OUT_OF_ROLL_CALL,
   EXPIRED_KEY_CACHED_AS_ABSENT,
   MOVED_KEY_CACHED,
   CACHE_EMPTIED_BY_RESTORE,
+  /** A write ran speculatively on an unconfirmed cached record. */
   GUESS_TAKEN,
   STALE_READ_ANSWERED,
   STALE_SESSION_READ_OLD_VALUE,
+  /** A connection that allows stale reads incremented a counter with WATCH and MULTI. */
   STALE_SESSION_RAISED_BY_WATCH,
 
-  // Sites
+  // Sites (data centers). A site is away while it is partitioned or destroyed. "Judged" means that
+  // the preconditions of a placement check were met.
   LEADER_PREFERRED,
   SITE_CUT_OFF,
   LINK_BETWEEN_SITES_CUT,
@@ -299,20 +333,21 @@ public enum Mark {
   MOVE_WHILE_SITE_AWAY,
   LEADERS_JUDGED_WHILE_SITE_AWAY,
   EVACUATION_JUDGED,
+  /** A leadership was transferred to a node that had been unreachable. */
   PREFERRED_AFTER_RETURN,
   STEP_WAITED_FOR_A_SITE;
 
-  /** Whether it takes a group of the kind {@code mvcc} to hit this mark. */
+  /** Returns whether hitting this mark requires an MVCC group. */
   public boolean isOfMvcc() {
     return isBetween(TRANSACTION_WROTE, WATCH_OUTRUN_BY_COMPACTION);
   }
 
-  /** Whether it takes a cluster with the group {@code meta} to hit this mark. */
+  /** Returns whether hitting this mark requires a cluster with a metadata group. */
   public boolean isOfControlPlane() {
     return compareTo(REPLICA_OPENED_WHILE_RUNNING) >= 0;
   }
 
-  /** Whether an operator's changes of groups and nodes hit this mark. */
+  /** Returns whether this mark is hit by an operator's changes to groups and nodes. */
   public boolean isOfOrders() {
     return isBetween(REPLICA_OPENED_WHILE_RUNNING, OLD_CLIENT_REFUSED);
   }

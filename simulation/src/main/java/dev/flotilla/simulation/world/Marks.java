@@ -3,7 +3,10 @@ package dev.flotilla.simulation.world;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Counts how often each {@link Mark} was hit. */
+/**
+ * Counts how often simulation runs hit each {@link Mark}, a situation that the simulation is
+ * expected to cover.
+ */
 public final class Marks {
   private final EnumMap<Mark, Long> hits = new EnumMap<>(Mark.class);
 
@@ -30,7 +33,9 @@ public final class Marks {
     return hits.getOrDefault(mark, 0L);
   }
 
-  /** The number of hits by mark, in the order of declaration, without marks that were never hit. */
+  /**
+   * Returns the hit count of each mark in declaration order, omitting marks that were never hit.
+   */
   public Map<Mark, Long> hits() {
     return new EnumMap<>(hits);
   }

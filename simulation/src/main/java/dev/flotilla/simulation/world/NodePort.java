@@ -10,7 +10,10 @@ import dev.flotilla.simulation.world.SimulatedNetwork.StreamKind;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The transport of one node process. Messages are serialized, so that nodes share no objects. */
+/**
+ * The simulated Raft transport of one node process. Messages are serialized, so that nodes share no
+ * objects.
+ */
 final class NodePort implements Transport {
   private final World world;
   private final Host host;
@@ -28,12 +31,15 @@ final class NodePort implements Transport {
     receiver = target;
   }
 
-  /** Null before the start and after the end of this process. */
+  /** Returns the receiver, or null before this process has started and after it has ended. */
   @Nullable Receiver receiver() {
     return host.isRunning(generation) ? receiver : null;
   }
 
-  /** The real transport measures this. Here it is known, which takes no message. */
+  /**
+   * Derives the peer's latency directly from the simulated network, whereas the real transport
+   * measures it.
+   */
   @Override
   public long distanceNanos(int node) {
     return RoundTrip.distance(2 * world.network().distances().oneWayNanos(host.id(), node));
@@ -75,7 +81,9 @@ final class NodePort implements Transport {
   }
 
   /**
-   * @param way carries a delivery across the network
+   * Sends a message once the sender's simulated disk delay has passed.
+   *
+   * @param way schedules the delivery on the simulated network
    */
   private void send(int toNode, Consumer<Runnable> way, Consumer<Receiver> onArrival) {
     Runnable delivery =

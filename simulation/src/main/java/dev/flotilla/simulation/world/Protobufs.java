@@ -5,11 +5,13 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 
-/** Parses and prints the messages of a run. */
+/** Helpers for parsing and printing protobuf messages in the simulator. */
 public final class Protobufs {
   private Protobufs() {}
 
-  /** The simulated network damages no bytes, so a message that cannot be parsed fails the run. */
+  /**
+   * Parses a message. The simulated network never corrupts bytes, so a parse error fails the run.
+   */
   public static <T> T parse(Parser<T> parser, ByteString bytes) {
     try {
       return parser.parseFrom(bytes);

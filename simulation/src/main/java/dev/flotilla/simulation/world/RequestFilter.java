@@ -4,14 +4,16 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import java.util.function.Consumer;
 
-/** Stands between every router and its connections. */
+/** Intercepts the requests that simulated routers send to nodes, so that faults can be injected. */
 @FunctionalInterface
 public interface RequestFilter {
   RequestFilter NONE = (_, _, _, onReply, send) -> send.accept(onReply);
 
   /**
-   * @param request must not be changed
-   * @param send passes the request on, and its reply to the given consumer
+   * Intercepts one request.
+   *
+   * @param request the request, which must not be modified
+   * @param send forwards the request to the node, and passes the reply to the given consumer
    */
   void pass(
       RouterProcess from,

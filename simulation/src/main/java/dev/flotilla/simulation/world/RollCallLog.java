@@ -16,14 +16,23 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** The roll calls that one process has sent, and the answers that it has had. */
+/**
+ * Records the roll calls that one simulated process has sent and the replies that it has received,
+ * to check that every cached read was confirmed. A roll call is the balancer's ReadIndex-style
+ * quorum check. The leader's reply includes a page of its invalidation log ("journal" on the wire).
+ */
 public final class RollCallLog {
-  /** More than a group can give while a read waits for another. */
+  /**
+   * The number of replies kept per group, which is more than one group can send while a read waits
+   * for another group.
+   */
   private static final int KEPT_ANSWERS = 4_000;
 
   /**
-   * @param number of its roll call
-   * @param arrivedAfter how many roll calls had been sent when it arrived
+   * A reply to a roll call.
+   *
+   * @param number the sequence number of the roll call
+   * @param arrivedAfter the number of roll calls that had been sent when the reply arrived
    */
   private record Answer(long number, long arrivedAfter, int node, Reply reply) {}
 
@@ -40,7 +49,7 @@ public final class RollCallLog {
     return sent;
   }
 
-  /** Returns what takes the reply. */
+  /** Records an outgoing roll call, and returns the callback that records its reply. */
   Consumer<Reply> sending(int node, int group, ByteString request) {
     long number = ++sent;
     return reply -> {
@@ -83,10 +92,11 @@ public final class RollCallLog {
   }
 
   /**
-   * A read has been answered. Without this evidence it is wrong only if a leader was deposed at
-   * that very moment, which few runs would show.
+   * Checks that a leader and a majority of its voters replied to roll calls sent after a cached
+   * read began. An unconfirmed read returns a wrong value only if the leader is deposed at that
+   * very moment, so checking values alone would rarely find the bug.
    *
-   * @param since how many roll calls had been {@link #sent} when it arrived
+   * @param since the value of {@link #sent} when the read began
    */
   public void requireConfirmed(int group, long since) {
     List<Answer> later =

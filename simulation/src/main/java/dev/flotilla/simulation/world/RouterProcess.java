@@ -26,11 +26,13 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real router of one process, a balancer or a node, with the process's simulated connections
- * and timers. Nothing is called back while the process is suspended, or after it has ended.
+ * The production router of one simulated process (a balancer or a node), with the process's
+ * simulated connections and timers. No callback runs while the process is suspended or after it has
+ * ended. The process may have read caches, which are validated by roll calls (ReadIndex-style
+ * quorum checks).
  */
 public final class RouterProcess implements Executor {
-  /** A suspension may be cut short, so a waiting task looks again after this time. */
+  /** The interval at which a task polls a suspended process, because a suspension may end early. */
   private static final long SUSPENDED_POLL_NANOS = 20_000_000L;
 
   private static final long CACHE_BYTES = 1 << 20;
@@ -64,8 +66,8 @@ public final class RouterProcess implements Executor {
   }
 
   /**
-   * Tells a cache of a distance that is not there, so that its rounds overlap. It is too short to
-   * change the bound of stale reads.
+   * Reports an inflated round-trip time to a cache, so that the cache overlaps its roll calls as it
+   * does for distant nodes. The reported time is too short to change the staleness bound.
    */
   private record SeemingDistance(NodeConnections real) implements NodeConnections {
     @Override
@@ -175,7 +177,9 @@ public final class RouterProcess implements Executor {
     return environment;
   }
 
-  /** Gives the process a cache, unless it has one. The router's reads then use it too. */
+  /**
+   * Returns the process's cache, creating it if needed. The router's reads then use the cache too.
+   */
   public RollCalls openCache() {
     if (cache == null) {
       RollCalls opened = newCache(this::after);
@@ -185,7 +189,7 @@ public final class RouterProcess implements Executor {
     return cache;
   }
 
-  /** A further cache, for the event loop on which the timer runs its tasks. */
+  /** Creates an additional cache for the event loop on which the given timer runs its tasks. */
   public RollCalls newCache(RouterEnvironment.Timer loop) {
     IntFunction<GroupView.@Nullable Leader> leaders =
         world.hasCaches() ? new LeaderGuesses(world, router, random.split()) : router::leaderOf;
@@ -197,12 +201,15 @@ public final class RouterProcess implements Executor {
     return new RouterEnvironment(environment.ticker(), loop, random);
   }
 
-  /** A cache that knows no leader, and so leaves every read to the ordinary path. */
+  /** Creates a cache that never knows a leader, so that every read takes the uncached path. */
   public RollCalls uselessCache(RouterEnvironment.Timer loop) {
     return new RollCalls(router, _ -> null, links, on(loop), 0, CacheEvents.NONE);
   }
 
-  /** Answers to other requests take another thread than those to roll calls, and may come later. */
+  /**
+   * Wraps a reply callback with an occasional delay. In production, other replies are handled on a
+   * different thread than roll-call replies, and may be overtaken by them.
+   */
   Consumer<Reply> atTimesLate(Consumer<Reply> onReply) {
     if (!world.hasCaches() || cache == null || random.nextInt(5) > 0) {
       return onReply;
@@ -211,12 +218,15 @@ public final class RouterProcess implements Executor {
     return reply -> after(delayNanos, () -> onReply.accept(reply));
   }
 
-  /** It is kept only in a world that {@linkplain World#hasCaches has caches}. */
+  /**
+   * Returns the log of roll calls, which is filled only if the run {@linkplain World#hasCaches has
+   * caches}.
+   */
   public RollCallLog rollCalls() {
     return rollCalls;
   }
 
-  /** The group {@code meta}, which the cluster must have. */
+  /** Returns a client of the metadata group, which the cluster must have. */
   public MetaStore meta() {
     return MetaStore.of(router.groups(), router, environment).orElseThrow();
   }
@@ -225,18 +235,18 @@ public final class RouterProcess implements Executor {
     return ended;
   }
 
-  /** Holds back all timers and replies for a time from now. */
+  /** Delays all timers and replies for the given time. */
   public void suspend(long nanos) {
     suspendedUntilNanos = world.timeline().nowNanos() + nanos;
   }
 
-  /** Whether tasks may still wait because of {@link #suspend}. */
+  /** Returns whether tasks may still be waiting because of {@link #suspend}. */
   public boolean isBehind() {
     return suspendedUntilNanos > 0
         && world.timeline().nowNanos() <= suspendedUntilNanos + SUSPENDED_POLL_NANOS;
   }
 
-  /** Runs the task as an event of its own. */
+  /** Runs the task as a separate simulation event. */
   @Override
   public void execute(Runnable task) {
     after(0, task);
@@ -257,7 +267,10 @@ public final class RouterProcess implements Executor {
     return () -> cancelled[0] = true;
   }
 
-  /** Runs the task at once, unless the process is suspended or has ended. */
+  /**
+   * Runs the task immediately, defers it while the process is suspended, or drops it if the process
+   * has ended.
+   */
   void whenRunning(Runnable task) {
     if (ended) {
       return;

@@ -7,24 +7,24 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.function.Consumer;
 
-/** Observes the events of a run, to check invariants. */
+/** Observes the events of a simulation run in order to check invariants. */
 public interface RunObserver {
-  /** A node has recovered from its disk and is about to run. */
+  /** Called when a node has recovered from its disk and is about to run. */
   void started(Host host);
 
   void ended(Host host, String how);
 
-  /** A node begins to delete its replica of a group. */
+  /** Called when a node begins to delete its replica of a group. */
   void deleting(Host host, int group);
 
-  /** A pass of one of the node's threads has ended. */
+  /** Called after each pass (loop iteration) of one of the node's threads. */
   void passed(Host host, String thread);
 
   void sending(Host host, MessageBatch batch);
 
   void arriving(Host host, MessageBatch batch);
 
-  /** A node sends a message of a snapshot transfer. */
+  /** Called when a node sends a message of a snapshot transfer. */
   void sendingBulk(Host host, int toNode, BulkMessage message);
 
   /**
@@ -32,26 +32,30 @@ public interface RunObserver {
    *
    * @param committedIndex the highest index that was known to be committed in the group
    * @param term the replica's term
-   * @param round the replica's last heartbeat round as leader of that term; 0 = none
-   * @param membershipIndex the index of the replica's membership
+   * @param round the replica's last heartbeat round as leader of that term, or 0 if there is none
+   * @param membershipIndex the log index of the replica's membership
    */
   record ReadArrival(long committedIndex, long term, long round, long membershipIndex) {}
 
-  /** A lease or linearizable read arrives at a node. */
+  /** Called when a lease or linearizable read arrives at a node. */
   ReadArrival readArrives(Host host, int group);
 
-  /** A node answers a lease or linearizable read. */
+  /** Called when a node replies to a lease or linearizable read. */
   void answersRead(Host host, int group, ReadArrival arrival);
 
-  /** A roll call arrives at a node. Returns the check of its answer. */
+  /**
+   * Called when a roll call (a balancer's ReadIndex-style quorum check) arrives at a node. Returns
+   * a callback that checks the reply.
+   */
   Consumer<Reply> rollCallArrives(Host host, int group);
 
   /**
-   * A balancer receives the acknowledgement of a command, applied with the entry at {@code index}.
+   * Called when a balancer receives the acknowledgement of a command that was applied at log index
+   * {@code index}.
    */
   void acknowledged(int group, long index);
 
-  /** A balancer receives a refusal, or an unknown outcome. */
+  /** Called when a balancer's request is rejected or ends with an unknown outcome. */
   void declined(ErrorCode error);
 
   /** Wraps a state machine to check its calls. */

@@ -7,8 +7,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Directed links between nodes and balancers, with configurable loss, delay and partitions. The
- * random choices for the Nth message on a link depend only on the seed, the link and N.
+ * Simulates directed links between endpoints (nodes and balancers), with configurable loss, delay
+ * and partitions. The random choices for the Nth message on a link depend only on the seed, the
+ * link and N.
  */
 public final class SimulatedNetwork {
   /** Each link has separate streams for Raft, snapshots and clients. */
@@ -21,7 +22,7 @@ public final class SimulatedNetwork {
   private static final int PER_MILLION = 1_000_000;
   private static final long MAX_REPLAY_NANOS = 20_000_000_000L;
 
-  /** TCP's shortest wait before it sends a lost packet again. */
+  /** TCP's minimum retransmission timeout. */
   private static final long RETRANSMISSION_NANOS = 200_000_000L;
 
   private static final class LinkState {
@@ -34,7 +35,7 @@ public final class SimulatedNetwork {
   private final Map<Long, LinkState> links = new HashMap<>();
   private final TreeSet<Long> cuts = new TreeSet<>();
 
-  /** By endpoint. */
+  /** The packet loss of each endpoint. */
   private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
 
   private final Marks marks;
@@ -62,7 +63,10 @@ public final class SimulatedNetwork {
     cutCount++;
   }
 
-  /** The endpoint loses this share of its packets, so that its messages come late; 0 = none. */
+  /**
+   * Sets the percentage of packets that an endpoint loses. A lost packet delays its message by one
+   * retransmission.
+   */
   public void setPacketLoss(int endpoint, int percent) {
     packetLossPercent.put(endpoint, percent);
   }
@@ -79,12 +83,12 @@ public final class SimulatedNetwork {
     return conditions;
   }
 
-  /** How many messages {@link #sendConnected} has sent. */
+  /** Returns the number of messages that {@link #sendConnected} has sent. */
   public long connectedMessages() {
     return connectedMessages;
   }
 
-  /** How often a link has been cut. */
+  /** Returns how many times any link has been cut. */
   public long cutCount() {
     return cutCount;
   }
@@ -106,7 +110,7 @@ public final class SimulatedNetwork {
     return cuts.contains(pair(from, to));
   }
 
-  /** Sends a message that may be lost, repeated or delayed. */
+  /** Sends a message that may be lost, duplicated or delayed. */
   void send(int from, int to, StreamKind kind, int bytes, Runnable delivery) {
     LinkState link = link(from, to, kind);
     long roll = roll(from, to, kind, link);
@@ -158,10 +162,10 @@ public final class SimulatedNetwork {
   }
 
   /**
-   * Sends over a connection that only heartbeats use. It gets its share of a busy link between
-   * sites, so it does not queue there.
+   * Sends over a dedicated heartbeat connection. Such a connection gets a fair share of a congested
+   * link between sites (data centers), so its messages do not queue.
    *
-   * @param delivery learns whether a packet had to be sent again
+   * @param delivery receives whether a packet had to be retransmitted
    */
   public void sendAlone(int from, int to, Consumer<Boolean> delivery) {
     long purpose = ~pair(from, to);

@@ -3,12 +3,12 @@ package dev.flotilla.simulation.world;
 import java.util.function.LongSupplier;
 
 /**
- * Simulates one of a node's threads (loop, applier, snapshots). It runs a pass when there is work
- * or a deadline is reached, but not while an earlier pass waits for a slow disk or the host is
- * suspended.
+ * Simulates one of a node's threads: the event loop, an apply thread or the snapshot thread. Runs a
+ * pass (one iteration of the thread's loop) when there is work or a deadline is reached, but not
+ * while an earlier pass waits for a slow disk or the host is suspended.
  */
 final class SimulatedThread {
-  /** The cost of a pass, and so the minimum time between two. */
+  /** The simulated duration of a pass, and therefore the minimum time between two passes. */
   private static final long PASS_NANOS = 50_000;
 
   private final Host host;
@@ -22,9 +22,11 @@ final class SimulatedThread {
   private boolean stopped;
 
   /**
-   * @param fromNanos earliest time of the first pass
+   * Creates an idle thread.
+   *
+   * @param fromNanos the earliest time of the first pass
    * @param pass runs one iteration and returns the nanoseconds until the next, or {@code
-   *     Long.MAX_VALUE} for none
+   *     Long.MAX_VALUE} if none is due
    */
   SimulatedThread(Host host, String name, long randomStream, long fromNanos, LongSupplier pass) {
     this.busyUntilNanos = fromNanos;

@@ -4,17 +4,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the links between sites add to a message's way. Each direction is one queue, so a snapshot
- * delays the heartbeats behind it. Without such links, nothing is added.
+ * Simulates the latency and bandwidth of the links between sites (data centers). Each direction of
+ * a link is one queue, so a snapshot delays the heartbeats behind it. A topology without such links
+ * gets no extra delay.
  */
 public final class SiteDistances {
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final long NANOS_PER_BYTE_AT_ONE_KILOBIT = 8_000_000L;
 
-  /** Of IP, TCP and HTTP/2. */
+  /** The per-message overhead of IP, TCP and HTTP/2. */
   private static final int HEADER_BYTES = 70;
 
-  /** A slow site's links also carry so many times less. */
+  /** The factor by which a slowed site's bandwidth is reduced. */
   private static final int THINNER = 20;
 
   private static final class Direction {
@@ -29,10 +30,10 @@ public final class SiteDistances {
   private final Topology topology;
   private final Timeline timeline;
 
-  /** By the sites at its start and its end; null within a site. */
+  /** The queues, indexed by source and destination site. The entries within one site are null. */
   private final @Nullable Direction[][] directions;
 
-  /** By site. */
+  /** The injected extra round-trip time of each site. */
   private final int[] extraMillis;
 
   SiteDistances(Topology topology, Timeline timeline) {
@@ -46,7 +47,9 @@ public final class SiteDistances {
     }
   }
 
-  /** Makes the round trips of a site so much longer, and its links thin; 0 ends that. */
+  /**
+   * Adds the given time to a site's round trips and reduces its bandwidth. Passing 0 restores both.
+   */
   public void slow(int site, int millis) {
     extraMillis[site] = millis;
   }
@@ -59,7 +62,7 @@ public final class SiteDistances {
     Arrays.fill(extraMillis, 0);
   }
 
-  /** From one endpoint to another, on an idle link. */
+  /** Returns the one-way latency between two endpoints (nodes or balancers) on an idle link. */
   long oneWayNanos(int from, int to) {
     Direction direction = direction(from, to);
     return direction == null

@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.world;
 
 /**
- * The link between two sites, which are numbered from 1.
+ * The simulated network link between two sites (data centers), which are numbered from 1.
  *
- * @param kilobitsPerSecond in each direction, for all connections together
+ * @param kilobitsPerSecond the bandwidth in each direction, shared by all connections
  */
 public record SiteLink(int one, int other, int roundTripMillis, int kilobitsPerSecond) {}

@@ -3,8 +3,8 @@ package dev.flotilla.simulation.world;
 import java.util.PriorityQueue;
 
 /**
- * Virtual time and its scheduled events. Time only advances from one event to the next. Events of
- * the same instant run in the order in which they were scheduled.
+ * The virtual clock and event queue of the discrete-event simulation. Time advances only from one
+ * event to the next. Events with the same time run in the order in which they were scheduled.
  */
 public final class Timeline {
   private record Event(long atNanos, long sequence, Runnable action) implements Comparable<Event> {
@@ -15,7 +15,7 @@ public final class Timeline {
     }
   }
 
-  /** A run with more pending events would probably never end. */
+  /** The number of pending events at which a run is assumed not to terminate. */
   private static final int MAX_PENDING = 1_000_000;
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
@@ -23,7 +23,7 @@ public final class Timeline {
   private long sequence;
   private long executed;
 
-  /** Nanoseconds since the run began. */
+  /** Returns the virtual nanoseconds since the run began. */
   public long nowNanos() {
     return nowNanos;
   }

@@ -17,14 +17,16 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The nodes of a cluster, and the groups that they host.
+ * The nodes and balancers of a simulated cluster, and the groups that the nodes host.
  *
- * @param nodes number of nodes; their ids start at 1
- * @param groups the initial members of each group, by its id
- * @param balancers number of balancers; their ids start at {@link #FIRST_BALANCER}
- * @param zones number of zones, to which the nodes belong in turn; 0 = they name none
- * @param firstNodes how many nodes the cluster file has. The others are off until they join
- * @param siteLinks one for each pair of zones if those are sites, and otherwise none
+ * @param nodes the number of nodes, whose ids start at 1
+ * @param groups the initial members of each group, by group id
+ * @param balancers the number of balancers, whose ids start at {@link #FIRST_BALANCER}
+ * @param zones the number of zones, to which nodes are assigned round-robin, or 0 if there are none
+ * @param firstNodes the number of nodes in the initial configuration; the others are spares that
+ *     are off until they join
+ * @param siteLinks one link per pair of zones if the zones are sites (distant data centers), and
+ *     otherwise empty
  */
 public record Topology(
     int nodes,
@@ -33,13 +35,16 @@ public record Topology(
     int zones,
     int firstNodes,
     List<SiteLink> siteLinks) {
-  /** The id of the group {@code meta}. A cluster that has it runs the control plane. */
+  /** The id of the metadata group. A cluster that has this group runs the control plane. */
   public static final int META = 99;
 
-  /** The id of a group of the kind {@code mvcc} in a cluster with {@code meta}. */
+  /** The id of the etcd-compatible MVCC group in a cluster that has a metadata group. */
   public static final int KEYSPACE = 98;
 
-  /** Balancers and nodes are on the same network, so their ids must differ. */
+  /**
+   * The id of the first balancer. Balancers and nodes are endpoints of the same network, so their
+   * ids must differ.
+   */
   public static final int FIRST_BALANCER = 1_001;
 
   private static final Map<String, SlotTable> TABLES = new ConcurrentHashMap<>();
@@ -69,19 +74,19 @@ public record Topology(
   }
 
   /**
-   * The number of an endpoint's zone, from 1, which is also the order of preference among sites; 0
-   * without zones. Balancers take the zones in turn too.
+   * Returns an endpoint's zone number, starting at 1, or 0 if there are no zones. Sites with lower
+   * numbers are preferred for leaders. Balancers are also assigned round-robin.
    */
   public int site(int endpoint) {
     return zones == 0 ? 0 : 1 + (endpoint - (isNode(endpoint) ? 1 : FIRST_BALANCER)) % zones;
   }
 
-  /** Empty in a cluster without zones. */
+  /** Returns the name of the node's zone, or an empty string if there are no zones. */
   public String zone(int node) {
     return zones == 0 ? "" : "z" + site(node);
   }
 
-  /** The node at an {@link #address}. */
+  /** Returns the id of the node with the given {@link #address}. */
   public static int nodeAt(String address) {
     return Integer.parseInt(address.substring("host".length(), address.indexOf(':')));
   }
@@ -102,7 +107,7 @@ public record Topology(
     return groups.containsKey(META);
   }
 
-  /** The first groups that have slots. */
+  /** Returns the initial groups of the consistent-hash ring, which own the slots. */
   public List<RingGroup> ring() {
     return ring("g");
   }
@@ -113,7 +118,7 @@ public record Topology(
         .toList();
   }
 
-  /** The layout of the cluster file. */
+  /** Returns the initial layout: the slot table and the members of each group. */
   public Layout layout() {
     return new Layout(World.CLUSTER, slots(), groups.keySet().stream().map(this::view).toList());
   }
@@ -126,18 +131,20 @@ public record Topology(
         members(group).stream().map(node -> new GroupView.Member(node, address(node))).toList());
   }
 
-  /** The slot table of the first epoch, according to the hash ring. */
+  /** Returns the initial slot table, as computed from the hash ring. */
   public SlotTable slots() {
     return slots("g");
   }
 
-  /** A wrong slot table: the hash ring with other group names. */
+  /**
+   * Returns a deliberately wrong slot table, computed from a hash ring with different group names.
+   */
   public SlotTable wrongSlots() {
     return slots("wrong");
   }
 
   private SlotTable slots(String prefix) {
-    // Cached, because placing 16,384 slots takes longer than many runs.
+    // Tables are cached, because assigning 16,384 slots often takes longer than a whole run.
     return TABLES.computeIfAbsent(prefix + groups.keySet(), _ -> Ring.table(ring(prefix), 1));
   }
 }

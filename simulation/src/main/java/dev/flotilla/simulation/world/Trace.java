@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The events of a run: a hash over all of them, to compare runs, and the last ones of each
- * endpoint, for failure reports.
+ * Records the events of a simulation run. Keeps a hash of all events, to compare runs, and the last
+ * events of each endpoint (node or balancer), for failure reports.
  */
 public final class Trace {
   private static final int KEPT_PER_ENDPOINT = 200;
@@ -17,7 +17,10 @@ public final class Trace {
   private static final long FNV_PRIME = 0x100000001b3L;
 
   /**
-   * @param what a constant, or readable text
+   * An event with three numeric arguments {@code a}, {@code b} and {@code c}, whose meaning depends
+   * on the event.
+   *
+   * @param what the event's type or a readable description
    */
   public record Event(
       long atNanos, long number, int endpoint, String what, long a, long b, long c) {}
@@ -40,7 +43,7 @@ public final class Trace {
         : "b" + (endpoint - Topology.FIRST_BALANCER + 1);
   }
 
-  /** Records an event of an endpoint; 0 = the environment. */
+  /** Records an event of an endpoint, or a global event if the endpoint is 0. */
   public void event(int endpoint, String what, long a, long b, long c) {
     hash = (hash ^ timeline.nowNanos()) * FNV_PRIME;
     hash = (hash ^ endpoint) * FNV_PRIME;

@@ -1,13 +1,15 @@
 package dev.flotilla.simulation.world;
 
-/** A violated invariant. */
+/** Thrown when a simulation run violates an invariant. */
 public final class Violation extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final String rule;
 
   /**
-   * @param rule short name of the invariant
+   * Creates a violation.
+   *
+   * @param rule a short statement of the invariant
    */
   public Violation(String rule, String detail) {
     super(rule + ": " + detail);

@@ -23,11 +23,14 @@ import java.util.function.ObjIntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The environment of a run (timeline, network, hosts, balancers) and its findings so far. */
+/**
+ * The environment of a simulation run: virtual time, network, hosts and balancers. Also collects
+ * the run's trace, coverage counts and first invariant violation.
+ */
 public final class World {
   public static final String CLUSTER = "simulated";
 
-  /** Time until peers notice a closed connection. */
+  /** The time until peers detect a closed connection. */
   public static final long NOTICE_NANOS = 300_000;
 
   /** Opens the state machine of a host's replica. */
@@ -44,7 +47,7 @@ public final class World {
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
 
-  /** A cache of {@link #groupsOf}, which is asked after every event. */
+  /** The cached results of {@link #groupsOf}, which is called after every event. */
   private final Map<Integer, List<Integer>> hosted = new TreeMap<>();
 
   private final List<Balancer> balancers = new ArrayList<>();
@@ -90,7 +93,7 @@ public final class World {
     return marks;
   }
 
-  /** The first violation; null = none. */
+  /** Returns the first violation, or null if there is none. */
   public @Nullable Violation violation() {
     return violation;
   }
@@ -119,7 +122,10 @@ public final class World {
     return random;
   }
 
-  /** The n-th stream of random numbers for a purpose. */
+  /**
+   * Returns the n-th random generator for a purpose, an arbitrary id that keeps different uses
+   * independent.
+   */
   public SplittableRandom randomStream(long purpose, long n) {
     return new SplittableRandom(random.roll(purpose, n));
   }
@@ -132,7 +138,7 @@ public final class World {
     return hosting.keySet();
   }
 
-  /** The nodes that host a replica of the group, whether or not it is a member. */
+  /** Returns the nodes that host a replica of the group, whether or not they are members. */
   public SortedSet<Integer> hostsOf(int group) {
     return hosting.getOrDefault(group, Collections.emptySortedSet());
   }
@@ -147,7 +153,7 @@ public final class World {
                 .toList());
   }
 
-  /** The host that leads the group in the newest term; null if none leads it. */
+  /** Returns the group's leader with the highest term, or null if there is no leader. */
   public @Nullable Host leader(int group) {
     Host leader = null;
     long term = -1;
@@ -161,26 +167,35 @@ public final class World {
     return leader;
   }
 
-  /** The status of the group's {@link #leader}. */
+  /** Returns the status of the group's {@link #leader}, or null if there is no leader. */
   public @Nullable CoreStatus leaderStatus(int group) {
     Host leader = leader(group);
     return leader == null ? null : leader.status(group);
   }
 
-  /** From its next start on, the node hosts a replica that waits to be added to the group. */
+  /**
+   * Registers a replica of the group on the node. The replica is opened at the node's next start,
+   * and waits to be added to the group.
+   */
   public void invite(int node, int group) {
     hosted.remove(node);
     hosting.computeIfAbsent(group, _ -> new TreeSet<>()).add(node);
   }
 
-  /** The node has no data of the group any more. A group ends with its last replica. */
+  /**
+   * Records that the node no longer has data of the group. A group is dropped with its last
+   * replica.
+   */
   public void dismiss(int node, int group) {
     hosted.remove(node);
     hosting.computeIfPresent(
         group, (_, nodes) -> nodes.remove(node) && nodes.isEmpty() ? null : nodes);
   }
 
-  /** Whether a group of a cluster with {@code meta} is of the kind {@code mvcc}. */
+  /**
+   * Returns whether a group runs the etcd-compatible MVCC store. Applies only to clusters with a
+   * metadata group.
+   */
   public boolean isKeyspace(int group) {
     return keyspaces.contains(group);
   }
@@ -189,12 +204,15 @@ public final class World {
     keyspaces.add(group);
   }
 
-  /** Adds to what runs in each node process besides its replicas. */
+  /** Registers a listener that is called whenever a node process starts. */
   public void onStart(Consumer<Host> listener) {
     onStart = onStart.andThen(listener);
   }
 
-  /** Gives each process of a balancer a cache, and makes its roll calls hard to get right. */
+  /**
+   * Gives each balancer process a read cache, and enables adversarial timing for the roll calls
+   * (ReadIndex-style quorum checks) that validate the caches.
+   */
   public void openCaches() {
     hasCaches = true;
     for (Balancer balancer : balancers) {
@@ -211,7 +229,10 @@ public final class World {
     return hasCaches;
   }
 
-  /** Whether its caches take all nodes for distant ones. */
+  /**
+   * Returns whether the caches treat all nodes as distant, and so keep several roll calls in
+   * flight.
+   */
   boolean overlapsRollCalls() {
     return hasCaches && overlapsRollCalls;
   }
@@ -240,7 +261,7 @@ public final class World {
     return balancers;
   }
 
-  /** The ids of all nodes, and then those of the balancers. */
+  /** Returns the ids of all nodes, followed by those of the balancers. */
   public List<Integer> endpoints() {
     return Stream.concat(hosts.keySet().stream(), balancers.stream().map(Balancer::id)).toList();
   }

@@ -1,4 +1,4 @@
-/** The simulated environment: time, hosts, disks and network. */
+/** Discrete-event simulation of a cluster's environment: time, hosts, disks and network. */
 @NullMarked
 package dev.flotilla.simulation.world;
 

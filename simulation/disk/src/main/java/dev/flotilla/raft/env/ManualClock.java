@@ -2,7 +2,10 @@ package dev.flotilla.raft.env;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Clocks that tests advance. Thread-safe. */
+/**
+ * A clock whose monotonic and wall time change only when a test advances them. This class is
+ * thread-safe.
+ */
 public final class ManualClock implements Clock {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -32,7 +35,7 @@ public final class ManualClock implements Clock {
     advanceNanos(by * NANOS_PER_MILLI);
   }
 
-  /** Sets the wall clock, forwards or backwards. The monotonic clock stays. */
+  /** Sets the wall clock forwards or backwards, without changing the monotonic clock. */
   public void jumpWallTo(long millis) {
     wallNanos.set(millis * NANOS_PER_MILLI);
   }

@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * An in-memory disk that distinguishes what is written from what is durable, file names included.
- * {@link #kill} ends a process and keeps everything; {@link #crash} is a power loss. Both make open
- * handles unusable.
+ * An in-memory disk for crash testing, which distinguishes written from durable state, for both
+ * file contents and directory entries. {@link #kill} simulates a process crash, which loses
+ * nothing, and {@link #crash} simulates a power loss. Both invalidate open file handles.
  *
- * <p>Thread-safe: operations run one at a time.
+ * <p>This class is thread-safe; operations run one at a time.
  */
 public final class SimulatedDisk implements Disk {
 
@@ -36,9 +36,10 @@ public final class SimulatedDisk implements Disk {
   }
 
   /**
-   * Called before every operation. An IOException fails the operation without effect, except that a
-   * failed SYNC marks the file's pages clean: they are lost unless written again (H32). Any other
-   * exception passes through, so that tests can cut the power within an operation.
+   * A fault injection hook that is called before every operation. An IOException fails the
+   * operation without effect, except that a failed SYNC marks the file's pages clean, as Linux
+   * does, so that they are lost unless written again. Any other exception propagates, so that tests
+   * can simulate a power loss within an operation.
    */
   @FunctionalInterface
   public interface Faults {
@@ -47,15 +48,14 @@ public final class SimulatedDisk implements Disk {
     void before(Operation operation, String path) throws IOException;
 
     /**
-     * What happens to the sector at a position when a successful sync writes it back. Readers see
-     * the page cache, so they notice an error only after an eviction ({@link #dropCaches}) or a
-     * crash.
+     * Returns what a successful sync does with the sector at the given position. Readers see the
+     * page cache, so they notice a fault only after an eviction ({@link #dropCaches}) or a crash.
      */
     default SimulatedWriteBack writeBack(String path, long position) {
       return SimulatedWriteBack.LANDS;
     }
 
-    /** What happens to the sector at a position when the sync fails. */
+    /** Returns what a failed sync does with the sector at the given position. */
     default SimulatedWriteBack writeBackOfFailedSync(String path, long position) {
       return SimulatedWriteBack.LOST;
     }
@@ -69,20 +69,23 @@ public final class SimulatedDisk implements Disk {
   private boolean tearWholeSectors;
   private long generation;
 
-  /** Replaces the faults; {@link Faults#NONE} ends them. */
+  /** Replaces the fault injection hook. {@link Faults#NONE} disables fault injection. */
   public synchronized void setFaults(Faults faults) {
     this.faults = faults;
   }
 
   /**
-   * Limits the total size of all files. A write beyond the limit is cut there and fails, as on a
-   * full disk.
+   * Limits the total size of all files. A write that exceeds the limit is applied up to the limit
+   * and then fails, as on a full disk.
    */
   public synchronized void setQuotaBytes(long quotaBytes) {
     this.quotaBytes = quotaBytes;
   }
 
-  /** Sets the size of the device, of which other programs use all but the quota; 0 = unknown. */
+  /**
+   * Sets the reported size of the device, or 0 for unknown. Space beyond the quota appears to be
+   * used by other programs.
+   */
   public synchronized void setTotalBytes(long totalBytes) {
     this.totalBytes = totalBytes;
   }
@@ -92,19 +95,19 @@ public final class SimulatedDisk implements Disk {
     return totalBytes;
   }
 
-  /** Whether a sector that is torn in a crash also loses the bytes that had been synced before. */
+  /** Sets whether a sector that is torn in a crash also loses its previously synced bytes. */
   public synchronized void setTearWholeSectors(boolean tearWholeSectors) {
     this.tearWholeSectors = tearWholeSectors;
   }
 
-  /** Ends the process. Everything it wrote stays visible, durable or not. */
+  /** Simulates a process crash. All writes stay visible, whether or not they are durable. */
   public synchronized void kill() {
     generation++;
   }
 
   /**
-   * Cuts the power. Each sector with unsynced bytes becomes old, new, zero or garbage; each
-   * unsynced change of a name survives or is lost.
+   * Simulates a power loss. Each sector with unsynced bytes ends up with its old bytes, its new
+   * bytes, zeros or garbage. Each unsynced directory change randomly survives or is lost.
    */
   public synchronized void crash(RandomGenerator random) {
     generation++;
@@ -112,14 +115,14 @@ public final class SimulatedDisk implements Disk {
     linkAll();
   }
 
-  /** Cuts the power and loses everything unsynced. */
+  /** Simulates a power loss in which all unsynced changes are lost. */
   public synchronized void crashLosingAllUnsynced() {
     generation++;
     root.dropUnsynced();
     linkAll();
   }
 
-  /** A copy of the disk that contains only what is durable now. */
+  /** Returns a copy of the disk that contains only the durable state. */
   public synchronized SimulatedDisk durableImage() {
     SimulatedDisk image = new SimulatedDisk();
     image.root = root.copyDurable();
@@ -127,7 +130,7 @@ public final class SimulatedDisk implements Disk {
     return image;
   }
 
-  /** After a power loss, the files that have a name are the ones that take space. */
+  /** Recomputes the used space after a power loss, from the files that have a directory entry. */
   private void linkAll() {
     usedBytes = 0;
     root.forEachFile(
@@ -160,12 +163,15 @@ public final class SimulatedDisk implements Disk {
     return file(path).content();
   }
 
-  /** A file's durable bytes. The file must exist; its name need not be durable. */
+  /**
+   * Returns a file's durable bytes. The file must exist, but its directory entry need not be
+   * durable.
+   */
   public synchronized byte[] durableContent(String path) throws IOException {
     return file(path).durableContent();
   }
 
-  /** The paths of all files, ascending, with their sizes in bytes. */
+  /** Returns the size in bytes of every file, sorted by path. */
   public synchronized SortedMap<String, Long> files() {
     SortedMap<String, Long> files = new TreeMap<>();
     root.forEachFile("", (path, file) -> files.put(path, (long) file.size()));

@@ -10,14 +10,16 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * A simulated folder: its current names, its durable names, and the changes that are not durable
- * yet.
+ * A directory of a {@link SimulatedDisk}, with its current entries, its durable entries, and the
+ * changes that have not been synced.
  */
 final class SimulatedFolder implements SimulatedNode {
   private final TreeMap<String, SimulatedNode> current = new TreeMap<>();
   private final TreeMap<String, SimulatedNode> durable = new TreeMap<>();
 
-  /** Changes of names. Each is atomic. */
+  /**
+   * The unsynced changes to the entries. In a crash, each change survives or is lost atomically.
+   */
   private final List<Consumer<Map<String, SimulatedNode>>> pending = new ArrayList<>();
 
   Optional<SimulatedNode> get(String name) {
@@ -78,7 +80,7 @@ final class SimulatedFolder implements SimulatedNode {
     return copy;
   }
 
-  /** Visits all files below this folder, with their paths. */
+  /** Visits all files below this directory, with their paths. */
   void forEachFile(String prefix, BiConsumer<String, SimulatedInode> visit) {
     current.forEach((name, node) -> {
       switch (node) {

@@ -32,7 +32,9 @@ final class SimulatedInode implements SimulatedNode {
   /** The bytes that a sync would write. */
   private final BitSet dirty = new BitSet();
 
-  /** Sectors of the cache that are not shared. */
+  /**
+   * The cached sectors that are not shared with the durable state, and so may be modified in place.
+   */
   private final BitSet owned = new BitSet();
 
   /** Sectors whose clean cached bytes differ from the durable ones. */
@@ -46,7 +48,7 @@ final class SimulatedInode implements SimulatedNode {
     return size;
   }
 
-  /** Whether the file has a name, and so counts towards the quota. */
+  /** Returns whether the file has a directory entry, and so counts towards the disk's quota. */
   boolean linked() {
     return linked;
   }
@@ -118,8 +120,8 @@ final class SimulatedInode implements SimulatedNode {
   }
 
   /**
-   * Writes back for a successful or failed sync. All bytes are clean afterwards, so a sector that
-   * was not persisted is lost unless written again.
+   * Writes the dirty sectors back, for either a successful or a failed sync. All bytes are clean
+   * afterwards, so a sector that was not persisted is lost unless it is written again.
    */
   void writeBack(LongFunction<SimulatedWriteBack> outcome, Stray stray) {
     for (int at = dirty.nextSetBit(0); at >= 0; ) {
@@ -214,10 +216,11 @@ final class SimulatedInode implements SimulatedNode {
   }
 
   /**
-   * Cuts the power. Each sector with unsynced bytes keeps its old bytes, or gets the new ones,
-   * zeros or garbage. The size becomes the durable one, the current one, or one in between.
+   * Simulates a power loss. Each sector with unsynced bytes ends up with its old bytes, its new
+   * bytes, zeros or garbage. The file's size becomes the durable size, the current size, or a value
+   * in between.
    *
-   * @param wholeSectors whether zeros and garbage also replace synced bytes of the sector
+   * @param wholeSectors whether zeros and garbage also replace the synced bytes of a sector
    */
   @Override
   public void crash(RandomGenerator random, boolean wholeSectors) {
@@ -236,6 +239,7 @@ final class SimulatedInode implements SimulatedNode {
     resetToDurable(crashSize);
   }
 
+  /** Returns a copy of the durable sector with the dirty bytes applied. */
   private byte[] withDirty(int sector) {
     byte[] image = sector(durable, sector).clone();
     byte[] cached = sector(cache, sector);

@@ -1,6 +1,6 @@
 package dev.flotilla.raft.env;
 
-/** What a simulated disk does with a sector that a sync writes back. */
+/** The outcome of writing one dirty sector back to a simulated disk during a sync. */
 public sealed interface SimulatedWriteBack {
   SimulatedWriteBack LANDS = new Lands();
   SimulatedWriteBack LOST = new Lost();

@@ -29,8 +29,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reference model of the MVCC store. It keeps a full copy of the keyspace for every revision. Its
- * only limit is the number of keys that expire per log entry. It does not validate transactions.
+ * A reference model of the etcd-compatible MVCC store, against which tests compare the real state
+ * machine. The model keeps a full copy of all keys for every revision. The only limit that it
+ * enforces is the number of keys that expire per log entry, and it does not validate transactions.
  */
 public final class MvccModel {
   private static final long GRACE_MILLIS = 500;
@@ -55,14 +56,14 @@ public final class MvccModel {
 
   private final List<NavigableMap<ByteString, KeyValue>> revisions = new ArrayList<>();
 
-  /** Indexed by revision, like {@link #revisions}. */
+  /** The watch events of each revision, indexed like {@link #revisions}. */
   private final List<List<Event>> events = new ArrayList<>();
 
   private final Map<Long, Lease> leases = new HashMap<>();
   private NavigableMap<ByteString, KeyValue> current = empty();
   private List<Event> newEvents = new ArrayList<>();
 
-  /** One log entry revokes expired leases until it has deleted this many keys. */
+  /** The number of deleted keys after which a log entry stops revoking expired leases. */
   private int expiryBatchKeys = 1_000;
 
   private long minLeaseSeconds = 2;
@@ -138,7 +139,7 @@ public final class MvccModel {
     return keys - current.size();
   }
 
-  /** Null for an unknown or expired lease, even if it has not been revoked yet. */
+  /** Returns the lease, or null if it is unknown or has expired, even if it is not yet revoked. */
   private @Nullable Lease liveLease(long id) {
     Lease lease = leases.get(id);
     return lease == null || expiresAt(lease) <= clock ? null : lease;
@@ -295,12 +296,15 @@ public final class MvccModel {
         range, revision <= 0 || revision > revision() ? current : revisions.get((int) revision));
   }
 
-  /** The result of a range query at a revision, even a compacted one. */
+  /** Returns the result of a range query at a revision, even a compacted one. */
   public RangeResponse rangeAt(RangeRequest range, long revision) {
     return range(range, revisions.get((int) revision)).toBuilder().clearHeader().build();
   }
 
-  /** The events of [from, to) that concern [key, end); an empty key means all. */
+  /**
+   * Returns the events at revisions [from, to) for the keys in [key, end), or for all keys if
+   * {@code key} is empty.
+   */
   public List<Event> events(long from, long to, ByteString key, ByteString end) {
     return events
         .subList((int) Math.min(from, events.size()), (int) Math.clamp(to, from, events.size()))

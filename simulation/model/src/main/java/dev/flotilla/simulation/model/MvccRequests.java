@@ -15,8 +15,11 @@ import dev.flotilla.proto.mvcc.v1.Tick;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import java.util.List;
 
-/** Factory methods for MVCC commands. */
+/** Factory methods for the commands of the etcd-compatible MVCC store. */
 public final class MvccRequests {
+  /**
+   * A single zero byte, which in etcd's API stands for an unbounded start or end of a key range.
+   */
   public static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
   private MvccRequests() {}

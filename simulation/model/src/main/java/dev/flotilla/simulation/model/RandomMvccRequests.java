@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Generates random valid commands and ranges over a few keys, some with zero bytes. */
+/**
+ * Generates random valid commands and range queries for the etcd-compatible MVCC store. The
+ * requests use a small set of keys, some of which contain zero bytes.
+ */
 public final class RandomMvccRequests {
   private static final long[] LEASES = {-2, -1, 1, 2, 3, 4};
 
@@ -35,7 +38,9 @@ public final class RandomMvccRequests {
   }
 
   /**
-   * @param written the keys used so far; a transaction may write each key only once
+   * Generates a possibly nested transaction.
+   *
+   * @param written the keys written so far, because a transaction may write each key only once
    */
   private TxnRequest.Builder txn(long revision, int depth, List<ByteString> written) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
