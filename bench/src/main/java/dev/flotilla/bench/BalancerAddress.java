@@ -3,7 +3,7 @@ package dev.flotilla.bench;
 import java.net.URI;
 import picocli.CommandLine.TypeConversionException;
 
-/** Where a balancer listens, written as {@code http://host:port}. */
+/** The address of a balancer, written as {@code http://host:port}. */
 record BalancerAddress(String host, int port) {
   static final BalancerAddress DEFAULT = new BalancerAddress("127.0.0.1", 8080);
 
@@ -15,12 +15,12 @@ record BalancerAddress(String host, int port) {
     return new BalancerAddress(url.getHost(), url.getPort() < 0 ? 80 : url.getPort());
   }
 
-  /** As in a Host header. */
+  /** Returns {@code host:port}, as used in an HTTP Host header. */
   String authority() {
     return host + ":" + port;
   }
 
-  /** Shown as the default value in the help text. */
+  /** Returns the URL, which the help text shows as the default value. */
   @Override
   public String toString() {
     return "http://" + authority();

@@ -25,7 +25,10 @@ public final class BenchCommand implements Runnable {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** The command with its subcommands and help. A failure is one line, without a stack trace. */
+  /**
+   * Returns the command line with its subcommands and help. A failure is printed as one line,
+   * without a stack trace.
+   */
   public static CommandLine commandLine() {
     return new CommandLine(new BenchCommand())
         .setCommandName("flotilla bench")

@@ -1,11 +1,11 @@
 package dev.flotilla.bench;
 
-/** Runs {@code flotilla bench}; the start script calls this. */
+/** The entry point of {@code flotilla bench}, which the start script calls. */
 public final class BenchMain {
 
   private BenchMain() {}
 
-  /** Ends the process with the command's exit code: 0 done, 1 failed, 2 usage. */
+  /** Runs the command, and exits with 0 on success, 1 on failure, or 2 on a usage error. */
   public static void main(String[] arguments) {
     System.exit(BenchCommand.commandLine().execute(arguments));
   }

@@ -19,18 +19,24 @@ public record ClusterDirectory(String cluster, List<Node> nodes, Balancer balanc
       JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES).build();
 
   /**
-   * @param pid 0 while the process is down
-   * @param http host:port
+   * A balancer process.
+   *
+   * @param pid the process id, or 0 while the process is down
+   * @param http the HTTP address as host:port
    */
   public record Balancer(long pid, String http) {}
 
   /**
-   * @param pid 0 while the process is down
-   * @param grpc host:port
+   * A node process.
+   *
+   * @param pid the process id, or 0 while the process is down
+   * @param grpc the gRPC address as host:port
    */
   public record Node(long pid, String grpc) {}
 
   /**
+   * Reads the file from a data directory.
+   *
    * @throws IOException if the file cannot be read, is not valid JSON, or has no cluster id or no
    *     nodes
    */

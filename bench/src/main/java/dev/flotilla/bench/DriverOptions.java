@@ -19,7 +19,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Which protocol to use, and the address. */
+/**
+ * The command-line options that select a benchmark's protocol and server address, and thereby its
+ * {@link Driver} (client implementation).
+ */
 final class DriverOptions {
   enum ProtocolName {
     FORM,
@@ -69,13 +72,13 @@ final class DriverOptions {
   private CommandSpec spec = CommandSpec.create();
 
   /**
-   * Drivers to one database.
+   * A driver factory for one database, with the network resources to close afterwards.
    *
-   * @param target host:port of the balancer, or the cluster's id
+   * @param target the balancer's host:port, or the cluster's id
    */
   record Opened(Driver.Factory drivers, String target, AutoCloseable network) {}
 
-  /** Refuses workloads that the protocol has no requests for. */
+  /** Rejects a workload whose operations the protocol does not support. */
   void check(Mix mix) {
     if (mix.scans() && protocol != ProtocolName.REST && protocol != ProtocolName.ETCD) {
       throw refusal("workload " + mix.label() + " scans: use --protocol rest or etcd");
@@ -89,7 +92,7 @@ final class DriverOptions {
   /**
    * Creates the driver factory for the chosen protocol.
    *
-   * @param threads event loops of the native client
+   * @param threads the number of event loops of the native client
    */
   Opened open(int threads) throws IOException {
     if (!(timeout > 0 && timeout <= 3_600)) {

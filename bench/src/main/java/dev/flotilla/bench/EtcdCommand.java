@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code flotilla bench etcd}: watches and leases. */
+/** {@code flotilla bench etcd}: measures watch fan-out and lease renewals through etcd's API. */
 @Command(
     name = "etcd",
     description = {

@@ -13,9 +13,6 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
   private String label = "";
   private int written;
 
-  /**
-   * @param terminal whether the output is a terminal
-   */
   ProgressLine(PrintWriter out, boolean terminal) {
     this.out = out;
     this.terminal = terminal;

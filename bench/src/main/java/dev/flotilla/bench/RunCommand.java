@@ -24,7 +24,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import tools.jackson.databind.json.JsonMapper;
 
-/** {@code flotilla bench run}: throughput and latency of workloads. */
+/**
+ * {@code flotilla bench run}: measures the throughput and latency of YCSB-style workloads, in a
+ * closed or an open loop.
+ */
 @Command(
     name = "run",
     description = {

@@ -10,18 +10,19 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * The results of a run. In their JSON, fields may be added, but existing fields must not change.
+ * The results of {@code flotilla bench run}. Fields may be added to the JSON form, but existing
+ * fields must not change.
  *
  * <p>{@code format} is 2, and {@code rows} are in the order of measurement. With {@code
- * --utilization}, the pace and the rate describe the first row of each pair. A row's {@code
- * operations}, {@code perSecond} and {@code latencyMicros} count successes only. {@code
- * operationsByGroup} has the group 0 if the protocol does not tell it. {@code failures} are by
- * {@code code}, with the {@code outcome} {@code NOT_APPLIED}, {@code UNKNOWN} or {@code WRONG}.
- * {@code conflicts} are conditional writes that lost the race, and {@code reconnects} includes
- * those during loading and warm-up.
+ * --utilization}, each row is followed by an open-loop row, and {@code pace} and {@code rate}
+ * describe the first of the two. A row's {@code operations}, {@code perSecond} and {@code
+ * latencyMicros} count successes only. {@code operationsByGroup} uses group 0 if the protocol does
+ * not report the group. {@code failures} are grouped by {@code code}, with the {@code outcome}
+ * {@code NOT_APPLIED}, {@code UNKNOWN} or {@code WRONG}. {@code conflicts} are conditional writes
+ * that lost a race, and {@code reconnects} includes those during loading and warm-up.
  *
- * @param pace closed, fixed or poisson
- * @param rate operations due in a second; 0 in a closed loop
+ * @param pace the arrival process: {@code closed} (closed loop), {@code fixed} or {@code poisson}
+ * @param rate the operations scheduled per second, or 0 in a closed loop
  */
 record RunReport(
     int format,
@@ -38,7 +39,7 @@ record RunReport(
     double measureSeconds,
     List<Row> rows) {
 
-  /** One workload with one number of clients. */
+  /** The results of one workload with a given number of clients. */
   record Row(
       String workload,
       String distribution,
@@ -88,15 +89,16 @@ record RunReport(
           rounded((double) result.clientCpuNanos() / result.measuredNanos(), 100));
     }
 
-    /** Whether at least one operation succeeded and none failed. */
+    /** Returns whether at least one operation succeeded and none failed. */
     boolean isClean() {
       return operations > 0 && failed == 0;
     }
   }
 
+  /** The results for one kind of operation, such as reads. */
   record Kind(long operations, Percentiles latencyMicros) {}
 
-  /** Failures with the same code, and the first of them. */
+  /** The number of failures with one error code, with the first failure as a sample. */
   record Failures(String code, String outcome, long count, String sample) {
     static List<Failures> of(Map<String, Stats.Failures> byCode) {
       return byCode.entrySet().stream()
@@ -109,6 +111,10 @@ record RunReport(
     }
   }
 
+  /**
+   * The numbers of open-loop operations that were scheduled, were dropped because the backlog was
+   * full, and were still queued at the end.
+   */
   record OpenLoop(long due, long notStarted, long waitingAtEnd) {}
 
   /** Latencies in microseconds. */

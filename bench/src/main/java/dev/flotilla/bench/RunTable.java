@@ -11,7 +11,7 @@ final class RunTable {
 
   private RunTable() {}
 
-  /** The run's settings and the column headers. */
+  /** Formats the run's settings and the column headers. */
   static String head(RunReport run) {
     return format(
         """

@@ -1,4 +1,6 @@
-/** The {@code flotilla bench} command: options and reports. */
+/**
+ * The command-line interface of the load generator, {@code flotilla bench}: options and reports.
+ */
 @NullMarked
 package dev.flotilla.bench;
 

@@ -34,7 +34,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Data of many times a node's memory. The package's description has the loads. */
+/**
+ * The {@code bench/run beyond} command, which benchmarks a data set many times larger than a node's
+ * memory. The package documentation describes the workloads.
+ */
 @Command(
     name = "beyond",
     description = {
@@ -165,7 +168,10 @@ public final class BeyondBenchmark extends Benchmark {
     }
   }
 
-  /** Returns whether all requests to Flotilla have succeeded. */
+  /**
+   * Compares GET and SET throughput with Kvrocks, and returns whether all requests to Flotilla
+   * succeeded.
+   */
   private boolean compare(Testbed testbed, Turns turns, CappedCluster cluster, SlotData data)
       throws IOException, InterruptedException {
     List<Server> servers = new ArrayList<>();
@@ -203,8 +209,9 @@ public final class BeyondBenchmark extends Benchmark {
   private record Server(Subject subject, int port, List<Long> pids) {}
 
   /**
-   * Kvrocks's default cache and memtables would exceed the cap, so they get shares of it. It has no
-   * replicas, so it need not archive its log.
+   * Starts and loads Kvrocks, if it is installed. Its block cache and memtables are sized as
+   * fractions of the memory limit, which their defaults would exceed. WAL archiving is disabled,
+   * because there are no replicas.
    */
   private Optional<Server> startKvrocks(Testbed testbed, Turns turns, SlotData data)
       throws IOException, InterruptedException {
@@ -224,7 +231,7 @@ public final class BeyondBenchmark extends Benchmark {
     try {
       starter.version(testbed.environment);
     } catch (IOException _) {
-      return Optional.empty(); // The run began with a warning that Kvrocks is not installed.
+      return Optional.empty(); // Kvrocks is not installed, which was already reported at startup.
     }
     Deployment kvrocks = testbed.start(Testbed.Kind.KVROCKS, starter);
     int port = SystemDrivers.address(kvrocks.address()).getPort();

@@ -18,7 +18,10 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three groups on three nodes, and a balancer. Each process has a memory cgroup of its own. */
+/**
+ * A benchmark cluster of three groups on three nodes, plus a balancer. Each process runs in a
+ * separate cgroup that caps its memory.
+ */
 final class CappedCluster {
   private static final int NODES = 3;
   private static final int BALANCER = 0;
@@ -30,10 +33,16 @@ final class CappedCluster {
   private final Path folder;
   private final Path file;
 
-  /** Each process has two addresses: HTTP, and then gRPC or the Redis port. */
+  /**
+   * Two addresses per process: the HTTP address, followed by a node's gRPC address or the
+   * balancer's Redis address.
+   */
   private final List<String> addresses;
 
-  /** The processes by their node's number. The thread that watches the disks reads them too. */
+  /**
+   * The running processes by node number. The map is concurrent, because the disk monitoring thread
+   * also reads it.
+   */
   private final Map<Integer, Process> running = new ConcurrentSkipListMap<>();
 
   CappedCluster(Testbed testbed, long memoryBytes) throws IOException {
@@ -122,7 +131,10 @@ final class CappedCluster {
         });
   }
 
-  /** Kills the last node and deletes its data. Returns when a new node has all its replicas. */
+  /**
+   * Kills the last node, deletes its data, and waits until a new node has taken over all of its
+   * replicas.
+   */
   void replaceNode() throws IOException, InterruptedException {
     int added = NODES + 1;
     start(added, "node", name(added), "--grpc=" + service(added), "--http=" + http(added));
@@ -134,7 +146,7 @@ final class CappedCluster {
     command("nodes", "remove", name(NODES));
   }
 
-  /** Runs a command of {@code flotilla} on this cluster, and returns its output. */
+  /** Runs a {@code flotilla} CLI command against this cluster, and returns the output. */
   String command(String... arguments) throws IOException, InterruptedException {
     return processes.run(arguments[0], flotilla(arguments), Map.of(), COMMAND_LIMIT);
   }
@@ -145,7 +157,10 @@ final class CappedCluster {
     return command;
   }
 
-  /** Throws if a process has ended. One that the kernel has killed at its cap has exit code 137. */
+  /**
+   * Throws if a process has exited. Exit code 137 indicates that the kernel killed the process at
+   * its memory limit.
+   */
   void checkAlive() throws IOException {
     for (Map.Entry<Integer, Process> each : running.entrySet()) {
       if (!each.getValue().isAlive()) {
@@ -155,7 +170,7 @@ final class CappedCluster {
     }
   }
 
-  /** Returns the size of the largest node's folder. */
+  /** Returns the size of the largest node data directory. */
   long diskBytes() throws IOException {
     long largest = 0;
     for (int node : running.keySet()) {
@@ -164,7 +179,7 @@ final class CappedCluster {
     return largest;
   }
 
-  /** The balancer comes first. */
+  /** Returns the ids of all processes, starting with the balancer. */
   List<Long> pids() {
     return running.values().stream().map(Process::pid).toList();
   }

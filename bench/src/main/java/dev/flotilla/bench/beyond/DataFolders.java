@@ -11,11 +11,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Measures and copies the folders of nodes. */
+/** Measures and copies the data directories of nodes. */
 final class DataFolders {
   private DataFolders() {}
 
-  /** Counts a file with several hard links once, and skips files that are deleted meanwhile. */
+  /**
+   * Returns the total size of a directory's files. Hard-linked files are counted once, and
+   * concurrently deleted files are skipped.
+   */
   static long bytes(Path folder) throws IOException {
     Map<Object, Long> sizes = new HashMap<>();
     Files.walkFileTree(
@@ -37,7 +40,9 @@ final class DataFolders {
     return sizes.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Copies the data of stopped nodes. RocksDB's tables never change, so they are hard-linked. */
+  /**
+   * Copies the data of stopped nodes. RocksDB's SST files are immutable, so they are hard-linked.
+   */
   static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.walk(from)) {
       for (Path file : files.toList()) {

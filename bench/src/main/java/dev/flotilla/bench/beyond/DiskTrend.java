@@ -3,11 +3,17 @@ package dev.flotilla.bench.beyond;
 import java.util.Collections;
 import java.util.List;
 
-/** Samples of a disk's use at equal intervals. Compactions make them rise and fall. */
+/**
+ * Disk usage samples taken at equal intervals, for detecting unbounded growth. Compactions make the
+ * usage oscillate, so only peaks are compared.
+ */
 record DiskTrend(List<Long> bytes) {
   private static final double TOLERANCE = 1.02;
 
-  /** Returns whether the peak of the last quarter is at most 2 % above the earlier peak. */
+  /**
+   * Returns whether the peak in the last quarter of the samples is at most 2% above the earlier
+   * peak.
+   */
   boolean levelsOff() {
     int split = bytes.size() * 3 / 4;
     return split > 0

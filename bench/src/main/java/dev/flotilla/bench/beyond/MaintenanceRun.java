@@ -17,11 +17,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 
-/** Takes a backup, replaces a node and adds a group under a steady load, and judges the result. */
+/**
+ * Takes a backup, replaces a node and adds a group under a steady load, and checks that no request
+ * fails and that disk usage levels off.
+ */
 final class MaintenanceRun {
   private static final int DISK_SAMPLES = 60;
 
-  /** The load runs alone for this part of the time before the maintenance begins. */
+  /** The run's length is divided by this number to give the time before maintenance begins. */
   private static final int LEAD_IN_DIVISOR = 15;
 
   private static final double MIB = 1 << 20;
@@ -38,9 +41,7 @@ final class MaintenanceRun {
   private final List<Long> diskBytes = new ArrayList<>();
   private long nextSampleNanos;
 
-  /**
-   * @param load has been started
-   */
+  /** Creates a run. The load must already be running. */
   MaintenanceRun(CappedCluster cluster, SteadyLoad load, Turns turns, RunLog log, Duration length) {
     this.cluster = cluster;
     this.load = load;
@@ -58,7 +59,7 @@ final class MaintenanceRun {
     phase("a backup", () -> cluster.command("backup", "create", backups.toString()));
     phase("a node is replaced", cluster::replaceNode);
     phase("a group is added", () -> cluster.command("groups", "add", "g4"));
-    // The disk's trend is judged after the maintenance, whose peaks would hide steady growth.
+    // Evaluate disk usage only after the maintenance, whose peaks would hide steady growth.
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     Duration left = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
     diskBytes.clear();
@@ -99,7 +100,9 @@ final class MaintenanceRun {
             .with("balancer's cores", balancer.cpuNanos() / 1e9 / seen.seconds()));
   }
 
-  /** Watches the processes and disks during the activity, and returns the disks' peak. */
+  /**
+   * Runs the activity while monitoring the processes, and returns the peak disk usage of any node.
+   */
   private long watch(Activity activity) throws IOException, InterruptedException {
     FutureTask<Boolean> task =
         new FutureTask<>(() -> {

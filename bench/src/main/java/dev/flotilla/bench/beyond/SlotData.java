@@ -20,8 +20,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The keys of the run. Every slot has the same number of them: nine strings for each hash. Each key
- * holds 1 KiB of random bytes, which no compression shrinks.
+ * The data set of the larger-than-memory benchmark. Every slot has the same number of keys, with
+ * nine strings for each hash. Each key holds 1 KiB of incompressible random bytes.
  */
 final class SlotData {
   static final int VALUE_BYTES = 1_024;
@@ -34,12 +34,15 @@ final class SlotData {
   private static final int MAX_ATTEMPTS = 20;
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** A hash tag for each slot. With it, a batch of the load needs no two-phase commit. */
+  /**
+   * A hash tag for each slot. The tags keep each batch of the initial load in one slot, which
+   * avoids two-phase commit.
+   */
   private final String[] tags = new String[Slots.COUNT];
 
   private final int hashesPerSlot;
 
-  /** The values add up to at least {@code bytes}. */
+  /** Creates a data set whose values total at least the given size. */
   SlotData(long bytes) {
     hashesPerSlot = (int) Math.ceilDiv(bytes, (1L + STRINGS_PER_HASH) * VALUE_BYTES * Slots.COUNT);
     int missing = tags.length;
@@ -77,7 +80,7 @@ final class SlotData {
     return "f" + number;
   }
 
-  /** Returns random bytes, one in each character. */
+  /** Returns random bytes as an ISO-8859-1 string. */
   static String value(SplittableRandom random, int length) {
     byte[] bytes = new byte[length];
     random.nextBytes(bytes);
@@ -123,7 +126,10 @@ final class SlotData {
     return Reading.of(keys(), startNanos, 0);
   }
 
-  /** A batch is one transaction, because Kvrocks would sync each command of a pipeline. */
+  /**
+   * Returns the commands of one batch. They form a transaction, because Kvrocks would sync each
+   * command of a plain pipeline separately.
+   */
   private List<List<String>> batch(int slot, int firstHash, SplittableRandom random) {
     List<String> mset = new ArrayList<>(List.of("MSET"));
     List<List<String>> commands = new ArrayList<>(List.of(List.of("MULTI"), mset));

@@ -16,8 +16,8 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Sends a mix of commands at a fixed rate, and never retries one. Latency counts from when a
- * command was due, so a stall shows in every command that it delays.
+ * Sends a mix of Redis commands at a fixed rate, without retries. Latency is measured from each
+ * command's scheduled time, which avoids coordinated omission.
  */
 final class SteadyLoad implements AutoCloseable {
   private static final int CONNECTIONS = 100;
@@ -27,7 +27,9 @@ final class SteadyLoad implements AutoCloseable {
   private static final int QUEUE_BACKLOG = 10_000;
   private static final String TTL_SECONDS = "60";
 
-  /** The reply to HVALS has a space between two values. */
+  /**
+   * The length of an HVALS reply after {@link RespConnection} has joined the values with spaces.
+   */
   private static final int HASH_REPLY_BYTES = SlotData.VALUE_BYTES + SlotData.FIELDS - 1;
 
   private enum Step {
@@ -90,7 +92,7 @@ final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  /** Returns what the clients have seen since the last call. */
+  /** Returns the throughput, latencies and failures since the previous call. */
   Reading take() {
     Histogram seen = micros.getIntervalHistogram();
     long nanos = System.nanoTime() - takenNanos;
@@ -111,7 +113,10 @@ final class SteadyLoad implements AutoCloseable {
     return failures.get();
   }
 
-  /** All clients have the same schedule, so their commands arrive in bursts. */
+  /**
+   * Runs one client's loop. All clients share the same schedule, so their commands arrive in
+   * bursts.
+   */
   private void send(int client, long startNanos, long gapNanos, SplittableRandom random) {
     try (RespConnection connection = new RespConnection(port)) {
       for (long count = 0; !stopped; count++) {
@@ -169,7 +174,7 @@ final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  /** Waits for the commands in flight. */
+  /** Stops the load and waits for the commands in flight. */
   @Override
   public void close() {
     stopped = true;

@@ -3,11 +3,15 @@ package dev.flotilla.bench.bulk;
 import java.util.SplittableRandom;
 
 /**
- * Numbered keys whose values follow from their numbers, so that a read can be checked in full
- * without storing anything. The values are random letters and digits, and no two share a part.
+ * Generates numbered keys whose values are derived from their numbers, so that reads can be
+ * verified without storing the expected values. Each value is an independent pseudo-random string
+ * of letters and digits.
  */
 public record BulkKeys(int valueBytes) {
-  /** The same as that of the other load generators, which read and overwrite these keys. */
+  /**
+   * The key prefix. The other load generators use the same prefix, so that they read and overwrite
+   * these keys.
+   */
   static final String PREFIX = "bench-";
 
   private static final String ALPHABET =
@@ -20,7 +24,7 @@ public record BulkKeys(int valueBytes) {
     return PREFIX + "0".repeat(Math.max(0, DIGITS - digits.length())) + digits;
   }
 
-  /** The number of a key; -1 for any other text. */
+  /** Returns the number of a key, or -1 if this class did not generate the key. */
   int number(String key) {
     try {
       int number = key.startsWith(PREFIX) ? Integer.parseInt(key.substring(PREFIX.length())) : -1;
@@ -43,12 +47,15 @@ public record BulkKeys(int valueBytes) {
     return new String(value);
   }
 
-  /** A key with the value of any number, as a line for {@code flotilla import}. */
+  /**
+   * Returns a line for {@code flotilla import} that sets the key to the value generated for {@code
+   * number}.
+   */
   public String importLine(String key, int number) {
     return "{\"key\":\"" + key + "\",\"value\":\"" + value(number) + "\"}\n";
   }
 
-  /** The bytes of the first keys and their values. */
+  /** Returns the total size of the given number of keys and their values. */
   public long bytes(int keys) {
     return (long) keys * (PREFIX.length() + DIGITS + valueBytes);
   }

@@ -17,7 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Writes keys in batches of 1,000, two at a time. A batch that fails in part is repeated. */
+/**
+ * Writes numbered keys in batches of 1,000, with two batches in flight. A batch is retried as a
+ * whole if any of its writes fails.
+ */
 public record BulkLoader(BulkLoader.Sender sender) {
   private static final int BATCH_KEYS = 1_000;
   private static final int IN_FLIGHT = 2;
@@ -27,11 +30,14 @@ public record BulkLoader(BulkLoader.Sender sender) {
 
   /** Sends one batch. */
   public interface Sender {
-    /** Returns whether all keys from {@code first} to before {@code end} have been written. */
+    /**
+     * Writes the keys from {@code first} (inclusive) to {@code end} (exclusive), and returns
+     * whether all writes succeeded.
+     */
     boolean send(int first, int end) throws IOException, InterruptedException;
   }
 
-  /** Loads through {@code /v1/kv:batch} of the balancer at host:port. */
+  /** Returns a loader that posts to {@code /v1/kv:batch} on the balancer at the given host:port. */
   public static BulkLoader overHttp(String balancer, BulkKeys keys) {
     return new BulkLoader((first, end) -> {
       StringBuilder body = new StringBuilder((end - first) * (keys.valueBytes() + 64));
@@ -50,7 +56,7 @@ public record BulkLoader(BulkLoader.Sender sender) {
     });
   }
 
-  /** Loads through {@link FlotillaClient#executeAll}. */
+  /** Returns a loader that uses {@link FlotillaClient#executeAll}. */
   public static BulkLoader overClient(FlotillaClient client, BulkKeys keys) {
     return new BulkLoader((first, end) ->
         client
@@ -63,10 +69,10 @@ public record BulkLoader(BulkLoader.Sender sender) {
   }
 
   /**
-   * Writes the keys from {@code first} to before {@code end}.
+   * Writes the keys from {@code first} (inclusive) to {@code end} (exclusive).
    *
-   * @return how often a batch had to be repeated
-   * @throws IOException when a batch fails again and again
+   * @return the number of batch retries
+   * @throws IOException if a batch exhausts its attempts
    */
   public long load(int first, int end) throws IOException, InterruptedException {
     AtomicInteger next = new AtomicInteger(first);
@@ -81,7 +87,7 @@ public record BulkLoader(BulkLoader.Sender sender) {
             }
             return repeated.get();
           } finally {
-            next.set(end); // after a failure the others stop too
+            next.set(end); // A failure stops the other workers too.
           }
         };
     try (ExecutorService threads = Executors.newFixedThreadPool(IN_FLIGHT)) {

@@ -13,11 +13,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Checks that a cluster holds the first keys and no others. Any difference is an exception. */
+/**
+ * Verifies that a cluster contains exactly the {@link BulkKeys} that were loaded. The methods throw
+ * an {@code IOException} on any difference.
+ */
 public record BulkReader(FlotillaClient client, BulkKeys keys) {
   private static final int BATCH_KEYS = 250;
 
-  /** Reads random keys out of the first {@code loaded}, and compares their whole values. */
+  /** Reads a random sample of the first {@code loaded} keys, and verifies their values. */
   public void checkSample(int loaded, int sample, SplittableRandom random) throws IOException {
     for (int left = sample; left > 0; left -= BATCH_KEYS) {
       int[] numbers = random.ints(Math.min(left, BATCH_KEYS), 0, loaded).toArray();
@@ -33,7 +36,10 @@ public record BulkReader(FlotillaClient client, BulkKeys keys) {
     }
   }
 
-  /** Lists all keys of the cluster. */
+  /**
+   * Scans the whole cluster, and verifies that it lists each of the first {@code loaded} keys once
+   * and no other key.
+   */
   public void checkCount(int loaded) throws IOException {
     checkList(keys, client.scan("").map(StoredKey::text).iterator(), loaded);
   }

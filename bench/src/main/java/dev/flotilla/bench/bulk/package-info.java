@@ -1,4 +1,7 @@
-/** Loads millions of keys into Flotilla, and reads them back. */
+/**
+ * Bulk loading and verification for benchmarks: writes millions of keys to Flotilla, and reads them
+ * back.
+ */
 @NullMarked
 package dev.flotilla.bench.bulk;
 

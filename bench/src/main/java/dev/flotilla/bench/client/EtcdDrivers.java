@@ -16,18 +16,21 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * All clients connect to the leader. A follower forwards writes and requests the read index from
- * the leader, which costs extra processor time on the shared machine.
+ * Creates the load generator's client drivers for etcd. All clients connect to the leader, because
+ * a follower would forward writes and read index requests, which costs extra CPU time on the shared
+ * machine.
  */
 public final class EtcdDrivers implements SystemDrivers {
 
-  /** All operations multiplexed over one channel. */
+  /** The client type that multiplexes all operations over one gRPC channel. */
   public static final String SHARED = "grpc-shared";
 
-  /** One channel, and so one TCP connection, per concurrent operation. */
+  /** The client type with one gRPC channel, and so one TCP connection, per concurrent operation. */
   public static final String SEPARATE = "grpc-separate";
 
-  /** One keep-alive connection to the JSON gateway per concurrent operation. */
+  /**
+   * The client type with one keep-alive connection to the JSON gateway per concurrent operation.
+   */
   public static final String JSON = "json";
 
   @Override
@@ -44,7 +47,7 @@ public final class EtcdDrivers implements SystemDrivers {
   }
 
   /**
-   * Finds the leader: asks the members in turn through the JSON gateway.
+   * Returns the leader's address, by querying each member through the JSON gateway.
    *
    * @throws IOException if no member is the leader, or a member does not respond
    */

@@ -8,21 +8,33 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The first server is the balancer, the others are the nodes. */
+/**
+ * Creates the load generator's client drivers for Flotilla. The first server address must be the
+ * balancer's, followed by those of the nodes.
+ */
 public final class FlotillaDrivers implements SystemDrivers {
 
-  /** Native streams to the leaders, shared by all concurrent operations. */
+  /**
+   * The client type in which all operations share the Java client's native gRPC streams to the
+   * leaders.
+   */
   public static final String STREAM = "stream";
 
-  /** One client, with its own streams and identity, per concurrent operation. */
+  /**
+   * The client type with one Java client, which has its own streams and client id, per concurrent
+   * operation.
+   */
   public static final String STREAM_SEPARATE = "stream-separate";
 
-  /** Form posts to the balancer, a keep-alive connection per concurrent operation. */
+  /**
+   * The client type that posts HTTP forms to the balancer, with one keep-alive connection per
+   * concurrent operation.
+   */
   public static final String FORM = "form";
 
   private static final int EVENT_LOOPS = 1;
 
-  // Cached by client type, because their event loops run until the process exits.
+  // The drivers are cached by client type, because their event loops run until the process exits.
   private final Map<String, NativeDrivers> streams = new HashMap<>();
 
   @Override

@@ -5,11 +5,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a load generator has seen in one turn.
+ * The client-side result of one measured run of a load generator.
  *
- * @param leadInSeconds the same load ran for this long before the measured time
- * @param p50Millis 0 if the generator does not tell, like the 99th percentile
- * @param details further figures, by the heads of their columns
+ * @param perSecond the successful operations per second
+ * @param leadInSeconds how long the load ran before the measurement began
+ * @param p50Millis the median latency; like {@code p99Millis}, 0 if the generator does not report
+ *     it
+ * @param details additional metrics, by their column headings in the report
  */
 public record Reading(
     double perSecond,
@@ -30,33 +32,41 @@ public record Reading(
     this(perSecond, seconds, leadInSeconds, p50Millis, p99Millis, failures, Map.of());
   }
 
-  /** Puts load on a system. */
+  /** A load generator. */
   public interface Generator {
     /**
-     * @param seconds ignored by a generator with a fixed amount of work
+     * Runs the load and returns the result.
+     *
+     * @param seconds the duration, which a generator with a fixed amount of work ignores
      */
     Reading run(int seconds) throws IOException, InterruptedException;
   }
 
-  /** A fixed amount of work that has just been finished. */
+  /**
+   * Returns the result of a fixed number of operations that began at {@code startNanos} and have
+   * just finished.
+   */
   public static Reading of(long operations, long startNanos, long failures) {
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     return new Reading(operations / seconds, seconds, 0, 0, 0, failures);
   }
 
-  /** This reading with one more detail. */
+  /** Returns a copy with an additional metric. */
   public Reading with(String name, double figure) {
     Map<String, Double> more = new TreeMap<>(details);
     more.put(name, figure);
     return new Reading(perSecond, seconds, leadInSeconds, p50Millis, p99Millis, failures, more);
   }
 
-  /** This reading with another count of failures. */
+  /** Returns a copy with the given failure count. */
   public Reading withFailures(long count) {
     return new Reading(perSecond, seconds, leadInSeconds, p50Millis, p99Millis, count, details);
   }
 
-  /** For a load whose figures mean nothing if a request has failed. */
+  /**
+   * Returns this reading, or throws if any request failed. Used where failures would invalidate the
+   * measurement.
+   */
   public Reading requireNoFailures() throws IOException {
     if (failures > 0) {
       throw new IOException(failures + " requests have failed");

@@ -4,7 +4,10 @@ import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.protocol.RespProtocol;
 import java.util.List;
 
-/** One connection per concurrent operation, like redis-benchmark. */
+/**
+ * Creates the load generator's client drivers for Redis. Like redis-benchmark, they use one
+ * connection per concurrent operation.
+ */
 public final class RedisDrivers implements SystemDrivers {
 
   public static final String RESP = "resp";

@@ -21,7 +21,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Puts load on one system from this JVM, with drivers that check every answer. */
+/**
+ * A load generator that runs trials (measured runs) against one system from this JVM, using client
+ * drivers that validate every response.
+ */
 public final class Trial implements TurnClient {
 
   private static final long FIRST_WRITE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -31,22 +34,23 @@ public final class Trial implements TurnClient {
   private static final int THREADS = 1;
   private static final long SEED = 1;
 
-  /** In an open loop, so many operations may wait for a free client. */
+  /** The maximum number of operations that may wait for a free client in an open loop. */
   private static final int BACKLOG = 1_000_000;
 
   /**
    * One benchmark case.
    *
-   * @param shape the client type, as {@link SystemDrivers} names it
-   * @param outstanding operations in flight
+   * @param shape the client type (protocol and connection model), as {@link SystemDrivers} names it
+   * @param work the workload
+   * @param outstanding the number of operations in flight
    */
   public record Cell(String shape, Mix work, int outstanding) {}
 
   /**
-   * The input of the client process.
+   * The configuration of a load generator.
    *
-   * @param drivers class name of the system's {@link SystemDrivers}
-   * @param loadsKeys whether every key is written before the first turn, as reads need it
+   * @param drivers the class name of the system's {@link SystemDrivers}
+   * @param loadsKeys whether to write every key before the first trial, as read workloads require
    */
   public record Plan(
       String drivers,
@@ -66,7 +70,7 @@ public final class Trial implements TurnClient {
     }
   }
 
-  /** Makes the drivers of a client type. */
+  /** Creates the driver factory for a client type. */
   @FunctionalInterface
   interface DriverFactories {
     Driver.Factory factory(String clientType) throws IOException;
@@ -126,7 +130,10 @@ public final class Trial implements TurnClient {
     throw new IOException("no write was answered in time; last failure: " + failure);
   }
 
-  /** Opens a new driver each time: some clients never reconnect after a failed first connection. */
+  /**
+   * Attempts one write, and returns the error or null on success. Each attempt opens a new driver,
+   * because some clients never reconnect after a failed first connection.
+   */
   private @Nullable String tryWrite(String clientType) {
     AtomicReference<@Nullable CheckedAnswer> answer = new AtomicReference<>();
     try (Driver driver = factories.factory(clientType).open(1)) {

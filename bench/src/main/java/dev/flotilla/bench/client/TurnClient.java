@@ -9,29 +9,31 @@ import java.nio.charset.StandardCharsets;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A client that stays warm between its turns. It runs in the caller's JVM, or in a process of its
- * own if the system's libraries conflict with Flotilla's.
+ * A load generator that stays warm between trials (measured runs). The generator runs in the
+ * caller's JVM, or in a separate process if the system's libraries conflict with Flotilla's.
  */
 public interface TurnClient {
 
   /**
-   * One measurement.
+   * The parameters of one trial.
    *
-   * @param rate of an open loop, in operations a second; 0 for a closed loop
+   * @param cell the client type, workload and concurrency
+   * @param rate the operations per second of an open loop, or 0 for a closed loop
+   * @param leadInSeconds how long the load runs before the measurement begins
    */
   record Turn(Cell cell, double rate, double leadInSeconds, double seconds) {}
 
-  /** The first turn writes every key before it begins, if the plan says so. */
+  /** Runs a trial. If so configured, the first call preloads all keys. */
   Reading take(Turn turn) throws IOException, InterruptedException;
 
-  /** A closed loop. */
+  /** Runs a closed-loop trial. */
   default Reading run(Cell cell, double leadInSeconds, double seconds)
       throws IOException, InterruptedException {
     return take(new Turn(cell, 0, leadInSeconds, seconds));
   }
 
   /**
-   * @param process runs {@link #main}
+   * Returns a proxy for a load generator in another process, which must be running {@link #main}.
    */
   static TurnClient in(Process process) {
     return turn -> {
@@ -40,7 +42,7 @@ public interface TurnClient {
       turns.flush();
       BufferedReader results = process.inputReader(StandardCharsets.UTF_8);
       for (String line = results.readLine(); line != null; line = results.readLine()) {
-        // Libraries print to the same stream.
+        // Skip non-JSON lines, because libraries print to the same stream.
         if (line.startsWith("{")) {
           return JsonMapper.shared().readValue(line, Reading.class);
         }
@@ -49,8 +51,11 @@ public interface TurnClient {
     };
   }
 
-  /** Answers each line of JSON on its input with one. Its argument is a plan as JSON. */
-  @SuppressWarnings("CatchAndPrintStackTrace") // the error output is this process's log
+  /**
+   * Runs a load generator process, which reads one JSON line per trial and prints one JSON line
+   * with the result. The only argument is the generator's configuration as JSON.
+   */
+  @SuppressWarnings("CatchAndPrintStackTrace") // Standard error is this process's log.
   static void main(String[] arguments) {
     JsonMapper json = JsonMapper.shared();
     try (BufferedReader turns =
@@ -62,7 +67,8 @@ public interface TurnClient {
     } catch (IOException | InterruptedException | RuntimeException e) {
       e.printStackTrace();
     }
-    // Some client libraries leave threads running, and the caller would wait for ever.
+    // Exit explicitly, because some client libraries leave threads running and the caller would
+    // wait forever.
     System.exit(0);
   }
 }

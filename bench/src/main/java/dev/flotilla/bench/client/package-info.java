@@ -1,6 +1,7 @@
 /**
- * Load from Java: a client that loads the keys and then takes one turn after the other, in the
- * runner's JVM or in its own. It is the same for every system; only the drivers differ.
+ * The Java load generator, which preloads the keys and then executes a series of trials (measured
+ * runs), either in the benchmark's JVM or in a separate process. The generator is the same for
+ * every system; only the client drivers differ.
  */
 @NullMarked
 package dev.flotilla.bench.client;

@@ -34,7 +34,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.core.JacksonException;
 
-/** Measures each system once in each round, alone, with new servers and empty directories. */
+/**
+ * The {@code bench/run compare} command, which compares Flotilla with similar databases. In each
+ * round, each system is measured in isolation, on new servers with empty data directories.
+ */
 @Command(
     name = "compare",
     description = {
@@ -45,10 +48,12 @@ public final class CompareBenchmark extends Benchmark {
   private static final int ATTEMPTS = 2;
 
   /**
-   * What each system gets.
+   * The load that is applied to each system.
    *
-   * @param outstanding the numbers of operations in flight
-   * @param writeSeconds of the first warm-up, divided among the client types, like those of reads
+   * @param outstanding the concurrency levels to measure, as numbers of operations in flight
+   * @param writeSeconds the length of the initial write warm-up, which is divided among the client
+   *     types
+   * @param readSeconds the length of the initial read warm-up, which is divided likewise
    */
   record Load(int keys, List<Integer> outstanding, double writeSeconds, double readSeconds) {}
 
@@ -110,7 +115,10 @@ public final class CompareBenchmark extends Benchmark {
         .collect(Collectors.toMap(SystemUnderTest::name, SystemUnderTest::starter));
   }
 
-  /** A system that has no version is not installed, and is left out. */
+  /**
+   * Also records which systems are installed, namely those that reported a version. The others are
+   * skipped.
+   */
   @Override
   protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
     StoredRun empty = super.begin(testbed);
@@ -139,7 +147,10 @@ public final class CompareBenchmark extends Benchmark {
     return exitCode;
   }
 
-  /** Stores the samples of a whole trial, or none. */
+  /**
+   * Measures one system, with a retry on failure. Only the samples of a complete attempt are
+   * stored.
+   */
   private void attempt(Testbed testbed, Turns turns, int round, SystemUnderTest system)
       throws IOException, InterruptedException {
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
@@ -196,7 +207,10 @@ public final class CompareBenchmark extends Benchmark {
     return samples;
   }
 
-  /** A partial run must not replace the results of a complete one. */
+  /**
+   * Returns a separate directory for a partial run, so that it does not overwrite the results of a
+   * complete run.
+   */
   @Override
   protected Path folder() {
     boolean isComplete = only.isEmpty() && !quick && against == null;

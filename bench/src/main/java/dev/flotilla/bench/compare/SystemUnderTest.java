@@ -5,13 +5,15 @@ import dev.flotilla.bench.server.Starter;
 import java.util.List;
 
 /**
- * One database, and the kinds of client it is measured with.
+ * A database in the comparative benchmark, and the client types with which it is measured.
  *
- * @param name identifier in results and options
- * @param variant tells two setups of one subject apart; may be empty
- * @param what description of the setup, for the page
- * @param remark caveats about the results, for the page; may be empty
- * @param drivers class name of its {@code SystemDrivers}; only the client process loads it
+ * @param name the identifier in results and options
+ * @param subject the product under which the results are reported
+ * @param variant a label that distinguishes setups of the same product; may be empty
+ * @param what a description of the setup, for the report
+ * @param remark caveats about the results, for the report; may be empty
+ * @param drivers the class name of the database's {@code SystemDrivers}, which only the client
+ *     process loads
  */
 record SystemUnderTest(
     String name,
@@ -24,14 +26,14 @@ record SystemUnderTest(
     List<ClientType> clientTypes) {
 
   /**
-   * One client type.
+   * A protocol and connection model.
    *
-   * @param name identifier passed to the drivers
-   * @param title display name
+   * @param name the identifier that is passed to the drivers
+   * @param title the display name
    */
   record ClientType(String name, String title) {}
 
-  /** The name of a row, after that of the subject. */
+  /** Returns the part of a report row's label that follows the product's name. */
   String variant(ClientType clientType, int outstanding) {
     return (variant.isEmpty() ? "" : variant + ", ")
         + clientType.title()

@@ -9,7 +9,7 @@ import dev.flotilla.bench.server.FlotillaStarter;
 import dev.flotilla.bench.server.PlainServers;
 import java.util.List;
 
-/** All systems that are compared, Flotilla first. */
+/** Defines the systems that {@code bench/run compare} measures. */
 final class Systems {
 
   private static final List<ClientType> FLOTILLA_CLIENT_TYPES =
@@ -21,7 +21,9 @@ final class Systems {
   private Systems() {}
 
   /**
-   * @param memoryMib the setting of Flotilla's processes
+   * Returns all systems, starting with Flotilla.
+   *
+   * @param memoryMib the {@code memory} setting of Flotilla's processes
    */
   static List<SystemUnderTest> all(int memoryMib) {
     return List.of(

@@ -1,6 +1,7 @@
 /**
- * {@code bench/run compare}: Flotilla and similar databases on one machine, one at a time. {@code
- * Systems} lists them, and those in Java have their own builds under {@code bench/compare}.
+ * A comparative benchmark ({@code bench/run compare}), which measures Flotilla and similar
+ * databases on one machine, one at a time. {@code Systems} lists the databases. Those written in
+ * Java have separate builds under {@code bench/compare}.
  */
 @NullMarked
 package dev.flotilla.bench.compare;

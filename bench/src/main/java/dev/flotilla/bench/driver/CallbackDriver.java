@@ -7,17 +7,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a callback-based client to {@link Driver}. Answers are queued for the polling thread,
- * which is woken once per batch.
+ * Adapts a callback-based database client to the load generator's polling {@link Driver} interface.
+ * Responses are queued for the polling thread, which is woken once per batch.
  */
 public final class CallbackDriver implements Driver {
 
-  /** The client of some database. */
+  /** An asynchronous database client. */
   public interface Client extends AutoCloseable {
 
     /**
-     * Starts the operation without blocking. Must call back exactly once, from any thread, with a
-     * failure on timeout.
+     * Starts the operation without blocking. The callback must be invoked exactly once, from any
+     * thread, and with a failure on timeout.
      */
     void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> answer);
 
@@ -60,13 +60,13 @@ public final class CallbackDriver implements Driver {
   public void poll(long maxWaitNanos, Listener listener) {
     if (answered.isEmpty()) {
       waiting = Thread.currentThread();
-      // Checks again after setting "waiting", to avoid a lost wake-up.
+      // Check again after publishing the waiting thread, to avoid a lost wake-up.
       if (answered.isEmpty()) {
         LockSupport.parkNanos(this, maxWaitNanos);
       }
       waiting = null;
     }
-    // Bounded, so that answers that keep arriving cannot prolong this poll.
+    // The loop is bounded, so that a steady stream of responses cannot prolong this poll.
     for (int i = 0; i < outstanding.length; i++) {
       Answered next = answered.poll();
       if (next == null) {

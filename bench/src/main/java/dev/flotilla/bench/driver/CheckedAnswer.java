@@ -4,12 +4,13 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of an operation, validated against the expected answer.
+ * The result of a benchmark operation, after its response was validated.
  *
- * @param group the Raft group that answered; 0 when the driver does not know
- * @param revision of the key, as read or as written; 0 when the driver does not know
- * @param cursor where a scan goes on; null when there are no more keys, and for other operations
- * @param failure null when it succeeded
+ * @param group the Raft group that responded, or 0 if unknown
+ * @param revision the revision of the key that was read or written, or 0 if unknown
+ * @param cursor the position at which a scan continues, or null if there are no more keys or the
+ *     operation is not a scan
+ * @param failure the failure, or null on success
  */
 public record CheckedAnswer(
     int group, long revision, @Nullable String cursor, @Nullable OperationFailure failure) {
@@ -21,7 +22,7 @@ public record CheckedAnswer(
     return new CheckedAnswer(group, revision, null, null);
   }
 
-  /** A conditional write lost a race. */
+  /** Returns the result of a conditional write that lost a race. */
   public static CheckedAnswer conflict(String sample) {
     return new CheckedAnswer(0, 0, null, OperationFailure.conflict(sample));
   }
@@ -30,7 +31,7 @@ public record CheckedAnswer(
     return new CheckedAnswer(0, 0, null, new OperationFailure(code, effect, sample));
   }
 
-  /** The answer differs from the expected one. */
+  /** Returns the result for a response that differs from the expected one. */
   public static CheckedAnswer mismatch(String sample) {
     return failed("MISMATCH", OperationFailure.Effect.WRONG, sample);
   }

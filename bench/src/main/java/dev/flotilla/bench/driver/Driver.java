@@ -3,21 +3,22 @@ package dev.flotilla.bench.driver;
 import java.io.IOException;
 
 /**
- * A fixed number of connections to a database. Each simulates one client with at most one operation
- * in flight. Only the thread that opened a driver may use it.
+ * The load generator's interface to a database: a fixed number of connections, each of which
+ * simulates one client with at most one operation in flight. Only the thread that opened a driver
+ * may use it.
  *
- * <p>{@link #submit} does not wait and {@link #poll} collects answers, so both closed loops (submit
- * when the last answer is in) and open ones (submit when it is time) can use it.
+ * <p>{@link #submit} does not block and {@link #poll} collects responses, so a driver supports both
+ * closed loops (which submit after each response) and open loops (which submit on a schedule).
  */
 public interface Driver extends AutoCloseable {
 
-  /** Opens drivers of one kind to one database, a driver for each thread of a run. */
+  /** Opens drivers for one database and protocol. Each load thread opens one driver. */
   @FunctionalInterface
   interface Factory {
     Driver open(int connections) throws IOException;
   }
 
-  /** Receives each operation's answer exactly once, on the thread that polls. */
+  /** Receives each operation's result exactly once, on the polling thread. */
   @FunctionalInterface
   interface Listener {
     void answered(int connection, LoadOperation operation, CheckedAnswer answer);
@@ -26,20 +27,20 @@ public interface Driver extends AutoCloseable {
   /**
    * Starts the operation, reconnecting if necessary.
    *
-   * @throws IllegalStateException when the connection has an operation outstanding
+   * @throws IllegalStateException if the connection has an operation outstanding
    */
   void submit(int connection, LoadOperation operation);
 
   /**
-   * Delivers the available answers, waiting up to {@code maxWaitNanos} for the first. May return
+   * Delivers the available results, waiting up to {@code maxWaitNanos} for the first. May return
    * early without any.
    *
-   * @throws IOException when the driver as a whole is broken; a broken connection is a failed
+   * @throws IOException if the driver as a whole is broken; a broken connection only fails its
    *     operation
    */
   void poll(long maxWaitNanos, Listener listener) throws IOException;
 
-  /** The number of reconnects after errors or server-side closes. */
+  /** Returns the number of reconnects after errors or server-side closes. */
   default long reconnects() {
     return 0;
   }

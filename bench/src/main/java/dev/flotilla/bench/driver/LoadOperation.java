@@ -4,14 +4,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One request to the database. Keys and values are bytes, as they are on the wire; callers must not
- * modify the arrays.
+ * A request that the load generator sends to a database through a client {@link Driver}. Keys and
+ * values are raw bytes, and callers must not modify the arrays.
  */
 public sealed interface LoadOperation {
 
   byte[] key();
 
-  /** Latencies are reported per kind. */
+  /** The categories by which latencies are reported. */
   enum Kind {
     READ,
     WRITE,
@@ -21,7 +21,7 @@ public sealed interface LoadOperation {
   }
 
   /**
-   * The kind under which the latency is recorded. {@link SetIf} is the last step of a
+   * Returns the category under which the latency is recorded. {@link SetIf} is the last step of a
    * read-modify-write.
    */
   default Kind kind() {
@@ -47,8 +47,8 @@ public sealed interface LoadOperation {
   /**
    * Reads the key, which must be present, with the default consistency.
    *
-   * @param expectedPrefix what the value must begin with; empty = anything
-   * @param expectedLength length of the value in bytes; -1 = any
+   * @param expectedPrefix the bytes with which the value must begin; may be empty
+   * @param expectedLength the expected length of the value in bytes, or -1 to accept any
    */
   record Get(byte[] key, byte[] expectedPrefix, int expectedLength) implements LoadOperation {
 
@@ -61,11 +61,11 @@ public sealed interface LoadOperation {
   }
 
   /**
-   * Lists some keys, without their values. Some drivers do not support it.
+   * Lists keys without their values. Some drivers do not support it.
    *
    * @param key the prefix of the keys to list
-   * @param limit maximum number of keys
-   * @param cursor where an earlier list ended; empty = from the beginning
+   * @param limit the maximum number of keys
+   * @param cursor the position at which an earlier scan ended, or empty to start from the beginning
    */
   record Scan(byte[] key, int limit, String cursor) implements LoadOperation {}
 
@@ -77,7 +77,7 @@ public sealed interface LoadOperation {
     }
   }
 
-  /** Operations that are sent together, before any answer is read. Few drivers support it. */
+  /** Operations that are sent together, before any response is read. Few drivers support it. */
   record Pipeline(List<LoadOperation> operations) implements LoadOperation {
     @Override
     public byte[] key() {

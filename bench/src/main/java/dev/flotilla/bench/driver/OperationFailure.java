@@ -1,21 +1,22 @@
 package dev.flotilla.bench.driver;
 
 /**
- * Why an operation did not succeed.
+ * The reason why a benchmark operation failed.
  *
- * @param code short and from a small set, so that failures can be counted by it: an error code of
- *     the database, {@code HTTP_502}, {@code CONNECTION}, {@code CLIENT_TIMEOUT}, {@code MISMATCH}
+ * @param code a short, low-cardinality code by which failures are counted: a database error code,
+ *     or one such as {@code HTTP_502}, {@code CONNECTION}, {@code CLIENT_TIMEOUT} or {@code
+ *     MISMATCH}
  * @param sample the response or error text, truncated
  */
 public record OperationFailure(String code, Effect effect, String sample) {
 
   /** The outcome of the failed operation. */
   public enum Effect {
-    /** Refused; had no effect. */
+    /** The operation was rejected and had no effect. */
     NOT_APPLIED,
-    /** May or may not have happened. */
+    /** The operation may or may not have taken effect. */
     UNKNOWN,
-    /** Answered, but with a wrong value or format. */
+    /** The response had a wrong value or format. */
     WRONG
   }
 
@@ -28,7 +29,10 @@ public record OperationFailure(String code, Effect effect, String sample) {
     }
   }
 
-  /** A conditional write lost a race. This is correct behaviour, so it is counted separately. */
+  /**
+   * Returns the failure of a conditional write that lost a race. Conflicts are correct behaviour,
+   * so they are counted separately.
+   */
   public static OperationFailure conflict(String sample) {
     return new OperationFailure(CONFLICT, Effect.NOT_APPLIED, sample);
   }

@@ -1,6 +1,7 @@
 /**
- * The load generator's interface to a database: operations, drivers and checked answers. Depends
- * only on the JDK, to avoid conflicts with other databases' client libraries.
+ * The load generator's database abstraction, comparable to YCSB's bindings: operations, client
+ * drivers and validated responses. The package depends only on the JDK, to avoid conflicts with
+ * other databases' client libraries.
  */
 @NullMarked
 package dev.flotilla.bench.driver;

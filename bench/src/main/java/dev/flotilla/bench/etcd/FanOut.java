@@ -27,11 +27,16 @@ public final class FanOut implements Measurement, AutoCloseable {
   private final KVGrpc.KVBlockingStub writer;
   private final List<StreamObserver<WatchRequest>> streams = new ArrayList<>();
 
-  /** Counts watchers that are ready, then events that arrived. */
+  /**
+   * Gets a permit for each watch that is created, and afterwards for each event that is received.
+   */
   private final Semaphore arrived = new Semaphore(0);
 
   /**
-   * @param channels shared by the watchers, a stream on each
+   * Creates the watches and waits until all are established.
+   *
+   * @param channels the channels over which the watches are distributed, with one stream per
+   *     channel
    */
   public FanOut(List<ManagedChannel> channels, int watchers) throws InterruptedException {
     this.watchers = watchers;

@@ -35,13 +35,19 @@ public final class KeepAlives implements Measurement, AutoCloseable {
   private final List<StreamObserver<LeaseKeepAliveRequest>> streams = new ArrayList<>();
   private final BlockingQueue<LeaseKeepAliveResponse> answers = new LinkedBlockingQueue<>();
 
-  /** Leases without a renewal in flight. Streams answer in any order. */
+  /**
+   * The leases without a renewal in flight. Responses from different streams may arrive in any
+   * order.
+   */
   private final Queue<Long> idle = new ArrayDeque<>();
 
   private int next;
 
   /**
-   * @param channels shared by the leases, a stream on each
+   * Grants {@code count} leases.
+   *
+   * @param channels the channels over which the renewals are distributed, with one stream per
+   *     channel
    */
   public KeepAlives(List<ManagedChannel> channels, int count) throws InterruptedException {
     stub = LeaseGrpc.newFutureStub(channels.getFirst());
@@ -51,7 +57,7 @@ public final class KeepAlives implements Measurement, AutoCloseable {
             .map(LeaseGrantResponse::getID)
             .toList();
     idle.addAll(leases);
-    // An empty answer names no lease, so it fails the run.
+    // On a stream error, enqueue an empty response, which matches no lease and so fails the run.
     Runnable onFailure = () -> answers.add(LeaseKeepAliveResponse.getDefaultInstance());
     for (ManagedChannel channel : channels) {
       streams.add(

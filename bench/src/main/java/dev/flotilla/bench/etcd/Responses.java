@@ -3,7 +3,10 @@ package dev.flotilla.bench.etcd;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 
-/** Receives the responses of a stream that the client ends. */
+/**
+ * Adapts two callbacks to a gRPC {@link StreamObserver}. Completion is ignored, because the client
+ * is the side that closes the stream.
+ */
 record Responses<T>(Consumer<T> onResponse, Runnable onFailure) implements StreamObserver<T> {
   @Override
   public void onNext(T response) {

@@ -16,7 +16,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Moves, backups and exports of the filled cluster: their speed, and what they cost writes. */
+/**
+ * The benchmark parts that measure moves (slot migrations), backups and exports on a preloaded
+ * cluster: how fast they are, and how much they slow concurrent writes.
+ */
 final class BackgroundParts {
   private static final BulkKeys KEYS = new BulkKeys(256);
   private static final double LEAD_IN_SECONDS = 2;
@@ -50,9 +53,11 @@ final class BackgroundParts {
     }
   }
 
-  /** Each round adds a group under load, and removes it again without. */
+  /**
+   * Measures slot migration. Each round adds a group under load, and removes it again without load.
+   */
   void move() throws IOException, InterruptedException {
-    // While the cluster has few keys, this compiles the code of a move in little time.
+    // Warm up the migration code while the cluster has few keys, which is quick.
     groups.add("first");
     groups.await("the first group is added", GroupsApi.Progress::done);
     groups.remove("first");
@@ -144,7 +149,7 @@ final class BackgroundParts {
     run.take(kind, round, cluster, writes::run);
   }
 
-  /** Times an export or a backup, with the start of its JVM. */
+  /** Times an export or a backup, including the command's JVM startup. */
   private void copy(GrowthTurn kind, int round) throws IOException, InterruptedException {
     Processes commands = run.testbed().processes("copy");
     run.awaitQuiet(cluster);
@@ -180,7 +185,10 @@ final class BackgroundParts {
     }
   }
 
-  /** All keys have the same size, so rates of keys compare as those of bytes do. */
+  /**
+   * Returns the rate at which keys were copied. All keys have the same size, so the key rate is
+   * proportional to the byte rate.
+   */
   private static Reading copied(long keys, long startNanos) {
     Reading reading = Reading.of(keys, startNanos, 0);
     return reading.with(USER_BYTES, reading.perSecond() * KEYS.bytes(1) / (1 << 20));

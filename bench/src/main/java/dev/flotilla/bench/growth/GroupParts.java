@@ -20,11 +20,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
-/** Writes over the native stream to more groups, on the same nodes and on nodes of their own. */
+/**
+ * The benchmark parts that measure how write throughput changes with the number of groups, both on
+ * shared and on dedicated nodes. Writes use the Java client's native gRPC stream.
+ */
 record GroupParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.5;
 
-  /** Nodes with a small share of a core need longer for new connections. */
+  /** The unmeasured lead-in for CPU-limited nodes, which take longer to set up new connections. */
   private static final double LIMITED_LEAD_IN_SECONDS = 2;
 
   void manyGroups() throws IOException, InterruptedException {
@@ -48,16 +51,17 @@ record GroupParts(GrowthRun run) {
   }
 
   /**
-   * One cluster has the highest number of groups, and a turn writes to the keys of some. So its
-   * many nodes are warmed up only once. Those without load rest within their own shares.
+   * Measures scaling with each node limited to {@code share} percent of a core. All trials use one
+   * cluster with the largest group count, and write only to the keys of some groups, so the nodes
+   * are warmed up only once. Idle nodes use only their own CPU shares.
    */
   void scale(List<Integer> counts, int share) throws IOException, InterruptedException {
     try (ControlGroups probe = new ControlGroups()) {
-      probe.limitProcessor(share); // without the permission, it fails before the long warm-up
+      probe.limitProcessor(share); // Fail before the long warm-up if cgroups cannot be created.
     }
     int most = Collections.max(counts);
     Deployment cluster = run.testbed().up("--groups=" + most);
-    // Only the nodes under load are held back, which the planner would take for a sickness.
+    // Only the loaded nodes get throttled, so automatic placement would consider them unhealthy.
     new GroupsApi(cluster.address()).pausePlacement();
     try (NativeDrivers drivers = drivers(cluster)) {
       Dataset data = data();
@@ -77,7 +81,8 @@ record GroupParts(GrowthRun run) {
           .rotate(
               counts,
               (round, count) -> {
-                // Some nodes also host meta, so each round begins with another group.
+                // Some nodes also host the metadata group, so each round starts with a different
+                // group.
                 List<List<Integer>> order = new ArrayList<>(keysByGroup);
                 Collections.rotate(order, 1 - round);
                 run.take(

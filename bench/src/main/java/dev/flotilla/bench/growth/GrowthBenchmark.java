@@ -29,7 +29,11 @@ import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options and the order of the parts. */
+/**
+ * The {@code bench/run growth} command, which measures the cost of background work, scaling with
+ * the number of groups, idle usage and warm-up time. The package documentation describes the
+ * individual parts.
+ */
 @Command(
     name = "growth",
     description = {
@@ -40,10 +44,16 @@ public final class GrowthBenchmark extends Benchmark {
   private static final int MIN_KEYS = 1_000;
   private static final int MAX_GROUPS = 16;
 
-  /** The kernel allows no quota below a millisecond. */
+  /**
+   * The minimum CPU share in percent. A lower share would need a quota below the kernel's minimum
+   * of 1 ms.
+   */
   private static final int MIN_SHARE = 5;
 
-  /** In the order in which they run: the first needs a new cluster, and a move fills it. */
+  /**
+   * The parts of the benchmark, in the order in which they run. {@code START} needs a new cluster,
+   * and {@code MOVE} (slot migration) fills the cluster with keys.
+   */
   enum Part {
     START,
     LIGHT,
@@ -57,7 +67,7 @@ public final class GrowthBenchmark extends Benchmark {
     FAILOVER,
     SCALE;
 
-    /** The systems that it takes over from the parts before it. */
+    /** Returns the running systems that this part reuses from earlier parts. */
     Set<Kind> inherits() {
       return switch (this) {
         case START, SCALE -> Set.of();
@@ -162,7 +172,8 @@ public final class GrowthBenchmark extends Benchmark {
         case SCALE -> new GroupParts(run).scale(groups, share);
       }
     } catch (IOException | RuntimeException e) {
-      // A move or a service that is left over would disturb the next parts.
+      // Discard everything, because a leftover migration or backup service would disturb the next
+      // parts.
       if (!testbed.isClosed()) {
         testbed.log.print("%s", testbed.tails());
         testbed.discardAll();
@@ -178,7 +189,10 @@ public final class GrowthBenchmark extends Benchmark {
         : Map.of();
   }
 
-  /** A part that is run alone must not replace the results of the others. */
+  /**
+   * Returns a directory named after the selected parts, so that a partial run does not overwrite
+   * other results.
+   */
   @Override
   protected Path folder() {
     return super.folder()

@@ -19,19 +19,22 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What the parts of one build share: the warm cluster of one group, and how a turn is taken.
+ * The context that the parts of {@code bench/run growth} share for one build: a warm single-group
+ * cluster, and helpers that run and store trials (measured runs).
  *
- * @param keys of a cluster that is filled
+ * @param turns runs the trials, one system at a time
+ * @param keys the number of keys in the fully loaded cluster
  */
 record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
   private static final String WARM = "the first warm-up";
   private static final String COMPILERS = "compilers, % of a core";
 
-  /** Those that the cluster has before it is filled. */
+  /** Returns the size of the small key set that is used before the cluster is fully loaded. */
   int cachedKeys() {
     return Math.min(keys, Scale.KEYS);
   }
 
+  /** Returns a load generator that posts HTTP forms to the cluster's balancer. */
   Wrk forms(Deployment cluster) {
     return new Wrk(cluster.processes, cluster.address(), Wrk.FORM, cachedKeys(), Scale.VALUE_BYTES);
   }
@@ -44,7 +47,7 @@ record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
     return cluster;
   }
 
-  /** Returns how the shared cluster has gained speed. */
+  /** Warms up the shared cluster, and returns its throughput over time. */
   SpeedCurve warmUp(Deployment cluster) throws IOException, InterruptedException {
     SpeedCurve curve =
         turns.alone(
@@ -55,31 +58,36 @@ record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
     return curve;
   }
 
-  /** The warm-up of one more kind of load, on servers that are warm. */
+  /**
+   * Returns the time needed to warm up an additional kind of load on servers that are already warm.
+   */
   double shortWarmUp() {
     return timing.warmup / 12;
   }
 
-  /** Waits for the compactions of earlier turns, but no longer than two turns. */
+  /** Waits for compactions from earlier trials to finish, for at most twice the trial length. */
   void awaitQuiet(Deployment system) throws InterruptedException {
     ProcessUsage.awaitQuiet(
         () -> ProcessUsage.of(system.pids()), Duration.ofSeconds(2L * timing.wholeSeconds()));
   }
 
-  /** Takes and stores a turn of the usual length. */
+  /** Runs and stores a trial of the configured length. */
   Sample take(GrowthTurn kind, int round, Deployment system, Reading.Generator load)
       throws IOException, InterruptedException {
     return take(
         kind.experiment, round, timing.wholeSeconds(), kind.subject, kind.title, system, load);
   }
 
-  /** Takes and stores a turn that lasts as long as its work. */
+  /** Runs and stores a trial that lasts until its work is complete. */
   void takeWork(GrowthTurn kind, int round, Deployment system, Reading.Generator work)
       throws IOException, InterruptedException {
     take(kind.experiment, round, 0, kind.subject, kind.title, system, work);
   }
 
-  /** The turn also tells how warm the servers were. */
+  /**
+   * Runs and stores a trial. The JIT compilers' CPU usage is recorded too, to show how warm the
+   * servers were.
+   */
   Sample take(
       Experiment experiment,
       int round,
@@ -104,7 +112,7 @@ record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
     return sample;
   }
 
-  /** Stores what was measured outside a turn. */
+  /** Stores a result that the caller has measured. */
   void add(GrowthTurn kind, int round, Reading reading) throws IOException {
     turns.add(kind.experiment, round, kind.subject, kind.title, reading);
   }

@@ -19,12 +19,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What Flotilla and etcd need with little load, and with none. */
+/**
+ * The benchmark parts that compare the disk writes of Flotilla and etcd under light load, and their
+ * CPU usage when idle.
+ */
 record LightParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.3;
   private static final Duration SYNC_LIMIT = Duration.ofMinutes(2);
 
-  /** Linux tells the processor time in steps of 10 ms, of which an idle server needs few. */
+  /**
+   * The factor by which idle measurements are lengthened. Linux reports CPU time in 10 ms ticks,
+   * and an idle server uses few of them.
+   */
   private static final int IDLE_TIMES = 2;
 
   private record Rival(GrowthTurn kind, Deployment servers, Reading.Generator load) {}
@@ -80,19 +86,25 @@ record LightParts(GrowthRun run) {
     return reading.with(GrowthTurn.DEVICE_BYTES, written / Math.max(1, writes));
   }
 
-  /** What waits in the cache belongs to the time in which it was written. */
+  /**
+   * Returns the device's write counter after a sync, so that dirty pages are attributed to the
+   * interval in which they were written.
+   */
   private static long writtenAfterSync(Deployment system, BlockDevice device)
       throws IOException, InterruptedException {
     system.processes.run("sync", List.of("sync", "-f", "."), Map.of(), SYNC_LIMIT);
     return device.writtenBytes();
   }
 
-  /** Both rest at the same time: neither needs the cores, and a pause would cause work. */
+  /**
+   * Measures idle CPU usage. Both systems are measured concurrently, because they do not compete
+   * for cores, and pausing one would cause it extra work.
+   */
   void idle() throws IOException, InterruptedException {
     Deployment flotilla = run.warmCluster();
     Deployment etcd = etcd();
     Duration length = Timing.duration(IDLE_TIMES * run.timing().seconds);
-    Thread.sleep(length); // the nodes' health looks back at the last load
+    Thread.sleep(length); // Let the previous load age out of the nodes' health statistics.
     run.turns()
         .repeat(
             run.timing().rounds,

@@ -3,7 +3,10 @@ package dev.flotilla.bench.growth;
 import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.report.GrowthTurn;
 
-/** What a move has announced when it was ten seconds old, and how long it then really took. */
+/**
+ * Compares the cluster's estimate of a slot migration's remaining time, taken ten seconds after the
+ * start, with the time that actually remained.
+ */
 final class MoveForecast {
   private static final double DUE_SECONDS = 10;
 
@@ -12,9 +15,10 @@ final class MoveForecast {
   private double lastSeen;
 
   /**
-   * Takes each answer of the cluster, up to the one which says that the move is done.
+   * Records a progress report. Must be called for each report, including the one that reports
+   * completion.
    *
-   * @param seconds since the move was asked for
+   * @param seconds the time since the migration was requested
    */
   void seen(double seconds, long secondsLeft) {
     lastSeen = seconds;
@@ -24,7 +28,10 @@ final class MoveForecast {
     }
   }
 
-  /** A move that was all but done by then owes no forecast. */
+  /**
+   * Adds the estimated and the actual remaining time to the reading, unless the migration was
+   * almost complete after ten seconds.
+   */
   Reading addTo(Reading reading) {
     return lastSeen <= DUE_SECONDS + 1
         ? reading

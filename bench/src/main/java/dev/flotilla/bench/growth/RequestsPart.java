@@ -11,7 +11,10 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 
-/** Plain writes and reads on the shared cluster, for a comparison of builds. */
+/**
+ * The benchmark part that measures plain writes and reads, sent as HTTP form posts to the shared
+ * warm cluster, for comparing two builds.
+ */
 record RequestsPart(GrowthRun run) {
 
   void measure() throws IOException, InterruptedException {
@@ -20,7 +23,7 @@ record RequestsPart(GrowthRun run) {
         .load(0, run.cachedKeys());
     Wrk forms = run.forms(cluster);
     int seconds = Math.max(1, (int) run.shortWarmUp());
-    // Reads make the JVMs compile shared code again.
+    // Warm up the writes again after the reads, which make the JVMs recompile shared code.
     forms.checkedReads(seconds);
     forms.writes(seconds);
     run.turns()

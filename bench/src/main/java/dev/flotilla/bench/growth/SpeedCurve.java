@@ -8,16 +8,21 @@ import java.util.List;
 import java.util.OptionalDouble;
 import java.util.stream.IntStream;
 
-/** How the rate of a new cluster grows under load. */
+/** The throughput of a newly started cluster over time, measured in consecutive time slices. */
 record SpeedCurve(List<SpeedCurve.Slice> slices) {
   private static final int SLICE_SECONDS = 3;
 
   /**
-   * @param endSeconds since the load began
+   * The result of one time slice.
+   *
+   * @param endSeconds the end of the slice, relative to the start of the load
    */
   record Slice(double endSeconds, double perSecond, long failures) {}
 
-  /** Runs the load for these seconds, or until it has reached the goal. */
+  /**
+   * Runs the load for the given time, or until its throughput reaches {@code goal} operations per
+   * second.
+   */
   static SpeedCurve measure(Reading.Generator load, double seconds, double goal)
       throws IOException, InterruptedException {
     SpeedCurve curve = new SpeedCurve(new ArrayList<>());
@@ -30,7 +35,10 @@ record SpeedCurve(List<SpeedCurve.Slice> slices) {
     return curve;
   }
 
-  /** The middle of the first two slices that average the rate, because one alone may be lucky. */
+  /**
+   * Returns the time at which the rate was reached: the midpoint of the first two consecutive
+   * slices whose average reaches it. A single slice could be an outlier.
+   */
   OptionalDouble secondsUntil(double perSecond) {
     return IntStream.range(0, slices.size() - 1)
         .filter(i -> (slices.get(i).perSecond + slices.get(i + 1).perSecond) / 2 >= perSecond)
@@ -38,7 +46,7 @@ record SpeedCurve(List<SpeedCurve.Slice> slices) {
         .findFirst();
   }
 
-  /** The slices up to the goal, as one turn. */
+  /** Summarizes the slices until the goal was reached, or all slices if it never was. */
   Reading until(double goal) {
     OptionalDouble reached = secondsUntil(goal);
     double seconds = reached.orElse(seconds());

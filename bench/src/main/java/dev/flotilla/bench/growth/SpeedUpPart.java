@@ -7,8 +7,9 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * How long a new cluster needs to come close to a warm one. The machine's speed drifts, so the warm
- * one is measured in each round. Its own warm-up is the first round.
+ * The benchmark part that measures how long a new cluster takes to approach the throughput of a
+ * warm cluster. Because the machine's speed drifts, the warm cluster is measured again in each
+ * round. The first round uses the warm cluster's own warm-up instead of starting a new cluster.
  */
 record SpeedUpPart(GrowthRun run) {
   private static final double NEARLY = 0.9;
@@ -20,7 +21,7 @@ record SpeedUpPart(GrowthRun run) {
         .repeat(
             run.timing().rounds,
             round -> {
-              // Twice as long as other turns, because the result is sensitive to this rate.
+              // Measure for twice the usual time, because the result is sensitive to this rate.
               double full =
                   run.take(GrowthTurn.WARM, round, warm, each -> run.forms(warm).writes(2 * each))
                       .perSecond();

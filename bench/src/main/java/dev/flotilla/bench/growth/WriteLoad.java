@@ -22,10 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
 /**
- * Clients that write as fast as they can.
+ * A closed-loop write workload.
  *
- * @param nextKey draws the number of a key
- * @param leadInSeconds of load before the measured time; more than 0
+ * @param nextKey chooses the number of the next key to write
+ * @param leadInSeconds how long the load runs before the measurement begins; must be positive
  */
 record WriteLoad(
     Driver.Factory drivers,
@@ -35,12 +35,12 @@ record WriteLoad(
     double leadInSeconds) {
   private static final Duration WORK_LIMIT = Duration.ofDays(1);
 
-  /** What happens beside the load. */
+  /** An activity that runs concurrently with the load. */
   interface Work {
     void run() throws IOException, InterruptedException;
   }
 
-  /** Writes to all keys. */
+  /** Creates a load that chooses uniformly among all keys. */
   WriteLoad(Driver.Factory drivers, Dataset data, int clients, double leadInSeconds) {
     this(drivers, data, random -> random.nextInt(data.initialCount()), clients, leadInSeconds);
   }
@@ -49,7 +49,7 @@ record WriteLoad(
     return run(Math.max(1, (long) (seconds * 1e9)), _ -> {}, () -> false);
   }
 
-  /** Measures exactly as long as the work lasts, which begins after the lead-in. */
+  /** Starts the work after the lead-in, and measures the load until the work completes. */
   Reading during(Work work) throws IOException, InterruptedException {
     CountDownLatch measuring = new CountDownLatch(1);
     AtomicBoolean ended = new AtomicBoolean();
@@ -82,7 +82,7 @@ record WriteLoad(
 
   private Reading run(long nanos, Consumer<LoadRun.Tick> listener, BooleanSupplier ended)
       throws IOException, InterruptedException {
-    // With the same seed, a turn would find the keys of the one before in the caches.
+    // Use a new seed, or this run would find the previous run's keys in the caches.
     SplittableRandom random = new SplittableRandom();
     OperationSource source =
         _ -> ended.getAsBoolean() ? null : data.set(nextKey.applyAsInt(random), random);

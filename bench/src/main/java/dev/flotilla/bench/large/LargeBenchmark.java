@@ -17,7 +17,10 @@ import java.time.LocalDate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** One large group. Its figures are those of two sizes, so it has no rounds. */
+/**
+ * The {@code bench/run large} command, which checks the memory usage and CPU time of one large
+ * group. The command compares two data sizes within a single run, so it has no repeated rounds.
+ */
 @Command(
     name = "large",
     description = {
@@ -104,7 +107,7 @@ public final class LargeBenchmark extends Benchmark {
     }
   }
 
-  /** A process that has ended explains whatever failed after it. */
+  /** Describes why the run failed. If a process has exited, that is reported as the root cause. */
   private static String cause(MeteredCluster cluster, Exception failure) {
     try {
       cluster.checkAlive();

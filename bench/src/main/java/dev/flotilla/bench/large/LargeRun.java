@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Takes a cluster through all phases at a tenth of the keys, and then at all of them. */
+/**
+ * Runs the phases of the large-group benchmark (load, restart, read, count, and copy to a new
+ * member), first with a tenth of the keys and then with all of them.
+ */
 final class LargeRun {
   private static final int SAMPLE_PERCENT = 1;
   private static final int MIN_SAMPLE = 100;
@@ -41,7 +44,7 @@ final class LargeRun {
     this.log = log;
   }
 
-  /** The steps that have been finished. */
+  /** Returns the measurements of the completed phases. */
   List<Step> steps() {
     return List.copyOf(steps);
   }
@@ -99,13 +102,16 @@ final class LargeRun {
     cluster.awaitSameState();
   }
 
-  /** The compactions that a phase leaves behind count towards its usage, but not its time. */
+  /**
+   * Runs and measures a phase. Compactions that continue afterwards count towards the phase's
+   * resource usage, but not towards its duration.
+   */
   private void measure(Phase phase, int size, Work work) throws IOException, InterruptedException {
     ProcessUsage before = usage();
     long startNanos = System.nanoTime();
     work.run();
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    // A restart replays the log, so it writes too.
+    // A restart replays the WAL, so it causes compactions just as loading does.
     if (phase == Phase.LOAD || phase == Phase.RESTART) {
       ProcessUsage.awaitQuiet(this::usage, QUIET_LIMIT);
     }

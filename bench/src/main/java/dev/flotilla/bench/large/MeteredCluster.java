@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The nodes of one group and a balancer, each started as on a server of its own. Their usage is
- * summed over all restarts.
+ * A benchmark cluster of one group and a balancer, whose processes are started individually as they
+ * would be on separate servers. Resource usage is accumulated across restarts.
  */
 final class MeteredCluster {
-  /** How many nodes may join. */
+  /** The maximum number of nodes that may join later. */
   static final int NEW_NODES = 2;
 
   private static final int BALANCER = 0;
@@ -42,10 +42,10 @@ final class MeteredCluster {
   private final @Nullable ControlGroups caps;
   private final Path file;
 
-  /** Two for each process: HTTP and gRPC. */
+  /** Two addresses per process: HTTP followed by gRPC. */
   private final List<String> addresses;
 
-  /** By the number of the node. */
+  /** The running processes by node number. */
   private final Map<Integer, Process> running = new LinkedHashMap<>();
 
   private ProcessUsage endedNodes = ProcessUsage.NONE;
@@ -67,7 +67,10 @@ final class MeteredCluster {
     file = Files.writeString(processes.directory().resolve("cluster.yaml"), configuration());
   }
 
-  /** The planner is paused, so that only the copies that are measured take place. */
+  /**
+   * Returns the cluster's configuration file. Automatic placement is paused, so that the only
+   * replica copies are those being measured.
+   */
   private String configuration() {
     List<Integer> nodes = IntStream.rangeClosed(1, replicas).boxed().toList();
     return """
@@ -103,7 +106,7 @@ final class MeteredCluster {
     return addresses.get(2 * node + 1);
   }
 
-  /** Starts the first nodes and the balancer, and waits until all are ready. */
+  /** Starts the initial nodes and the balancer, and waits until all are ready. */
   void start() throws IOException, InterruptedException {
     start(BALANCER, "balancer");
     for (int node = 1; node <= replicas; node++) {
@@ -164,7 +167,7 @@ final class MeteredCluster {
         });
   }
 
-  /** Runs a command of {@code flotilla} on this cluster. */
+  /** Runs a {@code flotilla} CLI command against this cluster. */
   void command(String... arguments) throws IOException, InterruptedException {
     List<String> command = environment.flotilla(arguments);
     command.add("--cluster=" + file);
@@ -192,8 +195,8 @@ final class MeteredCluster {
   }
 
   /**
-   * @throws IOException when a process has ended by itself; 137 is the exit code of one that the
-   *     kernel has killed at its cap
+   * Throws if a process has exited unexpectedly. Exit code 137 indicates that the kernel killed the
+   * process at its memory limit.
    */
   void checkAlive() throws IOException {
     for (Map.Entry<Integer, Process> each : running.entrySet()) {

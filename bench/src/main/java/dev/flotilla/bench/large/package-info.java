@@ -1,6 +1,6 @@
 /**
- * {@code bench/run large}: one large group on real processes, whose memory is watched and may be
- * capped.
+ * A data volume test ({@code bench/run large}), which runs one large group on real processes whose
+ * memory is monitored and optionally capped.
  */
 @NullMarked
 package dev.flotilla.bench.large;

@@ -12,18 +12,18 @@ import java.util.SplittableRandom;
 
 /**
  * Generates numbered keys ({@code bench-0000000} and so on) and their values, and tracks which keys
- * exist. Thread-safe.
+ * exist. This class is thread-safe.
  *
- * <p>A value begins with its key's number, so that a read can tell whether it got the value of
- * another key. Letters and digits cut from a random pool follow: storage cannot compress them much,
- * and neither URLs nor JSON need escapes.
+ * <p>A value begins with a tag, its key's number, so that a read can detect the value of a wrong
+ * key. The remainder is a slice of a pool of random letters and digits, which compresses poorly and
+ * needs no escaping in URLs or JSON.
  */
 public final class Dataset {
   /** Maximum number of initial keys. */
   public static final int MAX_LOADED = 10_000_000;
 
   private static final int TAG_DIGITS = 8;
-  // The limit of eight-digit numbers. Further inserts overwrite the last key.
+  // Key numbers have at most eight digits. Further inserts overwrite the last key.
   private static final int MAX_KEYS = 100_000_000;
   private static final byte[] ALPHABET =
       "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_".getBytes(US_ASCII);
@@ -35,16 +35,18 @@ public final class Dataset {
 
   private final BitSet acknowledged = new BitSet();
 
-  /** At most one for each connection. */
+  /** The key numbers of failed inserts, to be reused. There is at most one per connection. */
   private final Deque<Integer> released = new ArrayDeque<>();
 
   private volatile int readable;
   private int next;
 
   /**
-   * @param prefix what every key begins with
-   * @param loaded how many keys there are before any is inserted
-   * @param valueBytes length of every value
+   * Creates a data set.
+   *
+   * @param prefix the prefix of every key
+   * @param loaded the number of keys that exist before any insert
+   * @param valueBytes the length of every value
    */
   public Dataset(String prefix, int loaded, int valueBytes) {
     if (loaded < 1 || loaded > MAX_LOADED || valueBytes < 0) {
@@ -66,12 +68,14 @@ public final class Dataset {
     return prefix;
   }
 
-  /** The number of initial keys, numbered from 0. */
+  /** Returns the number of initial keys, which are numbered from 0. */
   public int initialCount() {
     return loaded;
   }
 
-  /** All keys numbered below this have been acknowledged, so reads must find them. */
+  /**
+   * Returns the number below which all keys have been acknowledged, so that reads must find them.
+   */
   int readableCount() {
     return readable;
   }
@@ -84,7 +88,10 @@ public final class Dataset {
     return next < MAX_KEYS ? next++ : MAX_KEYS - 1;
   }
 
-  /** Offers the key of a failed insert again: later keys become readable only after it. */
+  /**
+   * Makes the number of a failed insert available again. Higher keys become readable only after
+   * this key has been inserted.
+   */
   synchronized void release(int number) {
     released.add(number);
   }
@@ -101,7 +108,7 @@ public final class Dataset {
     return key;
   }
 
-  /** A read that checks length and beginning of the value. */
+  /** Returns a read that verifies the value's length and tag. */
   public LoadOperation.Get get(int number) {
     byte[] tag = new byte[Math.min(TAG_DIGITS, valueBytes)];
     putDigits(tag, 0, TAG_DIGITS, number);
@@ -112,7 +119,7 @@ public final class Dataset {
     return new LoadOperation.Set(key(number), value(number, random));
   }
 
-  /** A new value for the key. */
+  /** Returns a new random value for the key. */
   byte[] value(int number, SplittableRandom random) {
     int from = random.nextInt(pool.length - valueBytes + 1);
     byte[] value = Arrays.copyOfRange(pool, from, from + valueBytes);
@@ -120,7 +127,7 @@ public final class Dataset {
     return value;
   }
 
-  /** Digits beyond the end of the array are dropped. */
+  /** Writes a zero-padded decimal number, dropping digits beyond the end of the array. */
   private static void putDigits(byte[] into, int from, int digits, int number) {
     int rest = number;
     for (int i = from + digits - 1; i >= from; i--, rest /= 10) {

@@ -4,7 +4,7 @@ import java.util.SplittableRandom;
 
 /** Key access distributions, named as in YCSB. */
 public enum Distribution {
-  /** Every key equally often. */
+  /** All keys are equally likely. */
   UNIFORM,
   /** A few hot keys, spread over the whole range. */
   ZIPFIAN,
@@ -14,13 +14,13 @@ public enum Distribution {
   private static final long ZIPFIAN_ITEMS = 10_000_000_000L;
   private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
 
-  /** Draws keys; used by one thread. */
+  /** Chooses key numbers. Not thread-safe. */
   @FunctionalInterface
   interface Chooser {
     /**
-     * A number from 0 up to, and not including, {@code count}.
+     * Returns a key number from 0 (inclusive) to {@code count} (exclusive).
      *
-     * @param count how many keys there are now, 1 or more; it may grow from call to call
+     * @param count the current number of keys, which is at least 1 and may grow between calls
      */
     int next(int count);
   }
@@ -35,9 +35,10 @@ public enum Distribution {
   }
 
   /**
-   * Spreads the hot keys over the whole range as YCSB does: a zipfian number out of ten billion is
-   * hashed onto the keys. So the hottest key gets 3.8 % of the draws however many keys there are.
-   * Which ones are hot depends on the count, so it should stay the same.
+   * Spreads the hot keys over the whole range, like YCSB's scrambled Zipfian generator: a Zipfian
+   * rank out of ten billion is hashed onto the keys. The hottest key therefore gets 3.8% of the
+   * accesses regardless of the key count. The count determines which keys are hot, so it should
+   * stay constant.
    */
   static int scrambled(long rank, int count) {
     return (int) (((rank * GOLDEN_RATIO) >>> 33) % count);

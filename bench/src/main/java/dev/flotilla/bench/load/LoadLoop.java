@@ -12,15 +12,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Sends operations from a source over the connections of one driver. Each connection simulates one
- * client.
+ * One load generator thread, which sends operations from a source over the connections of one
+ * client driver. Each connection simulates one client.
  *
- * <p>In a closed loop a client sends the next request as soon as it has its answer, and latency
- * counts from sending. Such a loop slows down with the database, so its tail latency omits the
- * requests that a stall prevented. In an open loop operations follow a schedule; one that finds no
- * free client waits in a backlog, and its latency counts from when it was due. A stall therefore
- * affects every operation scheduled during it. This avoids coordinated omission (G. Tene, "How not
- * to measure latency", 2013).
+ * <p>In a closed loop a client sends its next request as soon as it has a response, and latency is
+ * measured from the send. Such a loop slows down with the database, so its tail latency omits the
+ * requests that a stall prevented. In an open loop operations follow a schedule. An operation that
+ * finds no free client waits in a backlog, and its latency is measured from its scheduled time. A
+ * stall therefore affects every operation scheduled during it, which avoids coordinated omission
+ * (G. Tene, "How not to measure latency", 2013).
  */
 final class LoadLoop implements Driver.Listener {
   private static final long POLL_NANOS = 100_000_000L;
@@ -40,14 +40,17 @@ final class LoadLoop implements Driver.Listener {
   // Open loop only: idle connections, and the scheduled times of waiting operations.
   private final Deque<Integer> free = new ArrayDeque<>();
   private final Deque<Long> backlog = new ArrayDeque<>();
-  // Nanoseconds since the start. A double, so that rounding does not change the rate.
+  // The next operation's scheduled time, in nanoseconds since the start. The value is a double, so
+  // that rounding does not change the rate.
   private double nextDue;
   private long startNanos;
 
   /**
-   * @param thread which of the plan's threads this is, from 0
+   * Creates a loop.
+   *
+   * @param thread the zero-based index of this loop among the plan's threads
    * @param nanoTime a monotonic clock in nanoseconds
-   * @param stopped once true, no operation starts; those in flight finish
+   * @param stopped tells the loop to start no more operations; those in flight still finish
    */
   LoadLoop(
       LoadPlan plan,

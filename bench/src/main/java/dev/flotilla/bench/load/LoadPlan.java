@@ -3,12 +3,14 @@ package dev.flotilla.bench.load;
 import dev.flotilla.bench.driver.Driver;
 
 /**
- * The parameters of a load run. Times in nanoseconds.
+ * The parameters of a load generator run.
  *
- * @param connections simulated clients, over all threads
- * @param threads one can keep a two-core database busy
- * @param seed for the arrival times of an open loop
- * @param warmupNanos duration of the unmeasured warm-up
+ * @param drivers opens each thread's connections to the database
+ * @param connections the total number of simulated clients
+ * @param threads the number of load threads; one can saturate a two-core database
+ * @param pace the schedule on which operations start
+ * @param seed the random seed for the arrival times of an open loop
+ * @param warmupNanos the duration of the unmeasured warm-up
  */
 public record LoadPlan(
     Driver.Factory drivers,
@@ -20,7 +22,10 @@ public record LoadPlan(
     long warmupNanos,
     long measureNanos) {
 
-  /** The connections of one thread. The first threads get the remainder. */
+  /**
+   * Returns the number of connections of one thread. The first threads get the remainder of the
+   * division.
+   */
   int connectionsOf(int thread) {
     return (connections + threads - 1 - thread) / threads;
   }

@@ -3,12 +3,12 @@ package dev.flotilla.bench.load;
 import java.util.List;
 
 /**
- * The results of the measurement phase.
+ * The results of a load generator's measurement phase.
  *
- * @param measuredNanos actual duration
- * @param perSecond successes in each second of the phase
- * @param reconnects counted over the whole run
- * @param clientCpuNanos CPU time of this whole process, including JIT compilation and garbage
+ * @param measuredNanos the actual duration of the phase
+ * @param perSecond the number of successes in each second of the phase
+ * @param reconnects the number of reconnects during the whole run, including the warm-up
+ * @param clientCpuNanos the CPU time of this whole process, including JIT compilation and garbage
  *     collection
  */
 public record LoadResult(

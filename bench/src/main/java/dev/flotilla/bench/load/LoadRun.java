@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs a plan: warm-up, then measurement. The load does not pause between the phases, so the first
- * measured second is in steady state.
+ * Executes a {@link LoadPlan}: a warm-up followed by a measurement. The load does not pause between
+ * the phases, so the first measured second is in steady state.
  *
  * @param nanoTime a monotonic clock in nanoseconds
  */
@@ -28,12 +28,12 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
   private static final int LOAD_CONNECTIONS = 128;
   private static final long LOAD_TIMEOUT_NANOS = 1_800 * TICK_NANOS;
 
-  /** A 99th percentile needs a hundred answers. */
+  /** The number of responses needed to compute a 99th percentile. */
   private static final int MIN_ANSWERS = 100;
 
   private static final long MAX_EXTENSION_NANOS = 15 * TICK_NANOS;
 
-  /** The parts of a run, in order. */
+  /** The phases of a run, in order. */
   public enum Phase {
     /** Every key is written once. */
     LOAD,
@@ -44,18 +44,19 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
   }
 
   /**
-   * A progress report, sent about once a second.
+   * A progress report, sent about once per second.
    *
-   * @param elapsedNanos since the phase began
-   * @param intervalNanos since the last tick
-   * @param stats of that interval
+   * @param elapsedNanos the time since the phase began
+   * @param intervalNanos the time since the previous report
+   * @param stats the statistics of that interval
    */
   public record Tick(Phase phase, long elapsedNanos, long intervalNanos, Stats stats) {}
 
   /**
-   * Runs a source to its end, usually {@link OperationSource#everyKey}.
+   * Preloads the database by running a source, usually {@link OperationSource#everyKey}, until it
+   * is exhausted.
    *
-   * @throws IOException when a driver fails, or on timeout
+   * @throws IOException if a client driver fails, or on timeout
    */
   public void load(Driver.Factory drivers, int threads, OperationSource.Factory source)
       throws IOException, InterruptedException {
@@ -76,7 +77,9 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
   }
 
   /**
-   * @throws IOException when a driver cannot be opened or breaks
+   * Runs the warm-up and the measurement.
+   *
+   * @throws IOException if a client driver cannot be opened or fails
    */
   public LoadResult run(LoadPlan plan) throws IOException, InterruptedException {
     try (Loops loops = new Loops(plan)) {
@@ -98,7 +101,7 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
 
   /**
    * Collects statistics every second until the phase ends or the loops finish. A measurement with
-   * too few answers is extended for a limited time.
+   * too few responses is extended for a limited time.
    *
    * @return the throughput of each interval, in successes per second
    */
@@ -131,7 +134,7 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
     return perSecond;
   }
 
-  /** 0 if the platform does not report it. */
+  /** Returns this process's CPU time, or 0 if the platform does not report it. */
   private static long processCpuNanos() {
     return ManagementFactory.getOperatingSystemMXBean()
             instanceof com.sun.management.OperatingSystemMXBean system
@@ -139,7 +142,7 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
         : 0;
   }
 
-  /** The threads of a run, each with a loop and a driver of its own. */
+  /** The threads of a run, each of which has one {@link LoadLoop} and one client driver. */
   private final class Loops implements AutoCloseable {
     private final List<Stats> stats = new ArrayList<>();
     private final AtomicLong reconnects = new AtomicLong();

@@ -31,7 +31,7 @@ public enum Mix {
   private final int inserts;
   private final int scans;
 
-  /** Shares in percent; the remainder is read-modify-write. */
+  /** Creates a mix from percentages. The remainder up to 100 is read-modify-write. */
   Mix(Distribution distribution, int reads, int updates, int inserts, int scans) {
     this.distribution = distribution;
     this.reads = reads;
@@ -40,7 +40,7 @@ public enum Mix {
     this.scans = scans;
   }
 
-  /** The name on the command line. */
+  /** Returns the workload's name on the command line. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -57,14 +57,12 @@ public enum Mix {
     return reads + updates + inserts + scans < 100;
   }
 
-  /** Whether the workload reads keys, which must be loaded first. */
+  /** Returns whether the workload reads keys, which must then be preloaded. */
   public boolean needsKeys() {
     return updates + inserts < 100;
   }
 
-  /**
-   * @param draw uniform in [0, 100)
-   */
+  /** Returns the operation type for a uniform random number in [0, 100). */
   Choice choose(int draw) {
     if (draw < reads) {
       return Choice.READ;

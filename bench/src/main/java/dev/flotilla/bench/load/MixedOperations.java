@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Generates operations in the proportions of a {@link Mix}. */
+/** Generates benchmark operations in the proportions of a YCSB-style {@link Mix}. */
 final class MixedOperations implements OperationSource {
-  /** YCSB's longest scan. */
+  /** The maximum scan length, as in YCSB. */
   static final int MAX_SCAN_KEYS = 100;
 
   private static final int MAX_SCAN_STARTS = 4_096;
@@ -26,7 +26,7 @@ final class MixedOperations implements OperationSource {
   // is always the start of the key range.
   private final List<String> scanStarts = new ArrayList<>(List.of(""));
 
-  // By connection: the key of its pending insert or read-modify-write.
+  // The key number of each connection's pending insert or read-modify-write.
   private final Map<Integer, Integer> inserting = new HashMap<>();
   private final Map<Integer, Integer> modifying = new HashMap<>();
 
@@ -61,7 +61,10 @@ final class MixedOperations implements OperationSource {
     };
   }
 
-  /** Only LATEST includes inserted keys: a growing count would change ZIPFIAN's hot keys. */
+  /**
+   * Chooses an existing key. Only the LATEST distribution includes inserted keys, because a growing
+   * key count would change ZIPFIAN's hot keys.
+   */
   private int chooseKey() {
     return chooser.next(latest ? data.readableCount() : data.initialCount());
   }

@@ -7,29 +7,30 @@ import java.util.Deque;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Generates the operations of one thread. Not thread-safe. */
+/**
+ * Generates the operations of one load generator thread. Implementations need not be thread-safe.
+ */
 public interface OperationSource {
   /** Creates one source per thread, each with its own random generator. */
   @FunctionalInterface
   interface Factory {
     /**
-     * @param thread from 0
-     * @param threads how many share the work
+     * Creates the source for one thread.
+     *
+     * @param thread the thread's zero-based index
+     * @param threads the total number of threads
      */
     OperationSource create(int thread, int threads);
   }
 
-  /**
-   * The next operation, or null when there are no more.
-   *
-   * @param connection an idle connection
-   */
+  /** Returns the next operation for an idle connection, or null if there are no more. */
   @Nullable LoadOperation next(int connection);
 
   /**
-   * The operation succeeded.
+   * Called when the connection's operation has succeeded.
    *
-   * @return the follow-up step, such as the write of a read-modify-write; null = none
+   * @return the follow-up operation, such as the write of a read-modify-write, or null if there is
+   *     none
    */
   default @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
     return null;
@@ -37,16 +38,19 @@ public interface OperationSource {
 
   default void failed(int connection, LoadOperation operation) {}
 
-  /** Operations in the proportions of a mix, for all threads and runs against the same database. */
+  /**
+   * Returns sources that generate operations in the proportions of a mix. All threads and runs
+   * against the same database share the data set.
+   */
   static Factory mixed(Mix mix, Distribution distribution, Dataset data, long seed) {
     return (thread, _) -> new MixedOperations(mix, distribution, data, stream(seed, thread));
   }
 
-  /** Writes every key once, divided among the threads. Failed writes are retried. */
+  /** Returns sources that together write every key once. Failed writes are retried. */
   static Factory everyKey(Dataset data, long seed) {
     return (thread, threads) -> {
       SplittableRandom random = stream(seed, thread);
-      // At most one for each connection.
+      // The queue holds at most one operation per connection.
       Deque<LoadOperation> retries = new ArrayDeque<>();
       return new OperationSource() {
         private int next = thread;

@@ -3,29 +3,30 @@ package dev.flotilla.bench.load;
 import java.util.SplittableRandom;
 
 /**
- * The schedule of operations. In an open loop, start times do not depend on the answers.
+ * The schedule on which a load generator starts operations. In an open loop, start times do not
+ * depend on responses.
  *
- * @param perSecond how many are due in a second; 0 = a closed loop
- * @param isPoisson Poisson arrivals instead of fixed intervals
- * @param backlog maximum number of operations waiting for a free client; further ones are dropped
- *     and counted
+ * @param perSecond the operations per second of an open loop, or 0 for a closed loop
+ * @param isPoisson whether arrivals follow a Poisson process instead of fixed intervals
+ * @param backlog the maximum number of operations that wait for a free client; further ones are
+ *     dropped and counted
  */
 public record Pace(double perSecond, boolean isPoisson, int backlog) {
-  /** Each client sends the next request as soon as it has its answer. */
+  /** A closed loop, in which each client sends its next request as soon as it has a response. */
   public static final Pace CLOSED = new Pace(0, false, 0);
 
   public boolean isOpen() {
     return perSecond > 0;
   }
 
-  /** The pace of one loop when the load is divided among several. */
+  /** Returns the schedule of one loop when the load is divided evenly among several. */
   Pace share(int loops) {
     return new Pace(perSecond / loops, isPoisson, Math.ceilDiv(backlog, loops));
   }
 
-  /** The time from one operation to the next. */
+  /** Returns the next inter-arrival time. */
   double gapNanos(SplittableRandom random) {
-    // 1 - u is in (0, 1], which avoids log(0).
+    // Subtracting from 1 gives a value in (0, 1], which avoids log(0).
     return 1e9 / perSecond * (isPoisson ? -Math.log(1 - random.nextDouble()) : 1);
   }
 }

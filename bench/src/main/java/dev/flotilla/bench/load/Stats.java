@@ -8,17 +8,18 @@ import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /**
- * Counters and latencies for a period. Thread-safe. Each loop has its own instance, drained once a
- * second, so the lock is rarely contended.
+ * A load generator's counters and latency histograms for one interval. This class is thread-safe.
+ * Each load thread has its own instance, which is drained once per second, so the lock is rarely
+ * contended.
  */
 public final class Stats {
   private static final int MAX_GROUPS = 1_024;
   private static final long MAX_LATENCY_NANOS = 60_000_000_000L;
 
-  /** Further error codes are counted as OTHERS, to bound the map. */
+  /** The maximum number of distinct error codes. Further codes are counted as OTHERS. */
   private static final int MAX_CODES = 64;
 
-  /** Failures with the same code, and the first of them. */
+  /** The number of failures with one error code, and the first such failure. */
   public record Failures(long count, OperationFailure first) {}
 
   private final Map<LoadOperation.Kind, Histogram> latencies =
@@ -35,7 +36,9 @@ public final class Stats {
   }
 
   /**
-   * @param group 0 when it is not known
+   * Records a successful operation.
+   *
+   * @param group the Raft group that served the operation, or 0 if unknown
    */
   public synchronized void succeeded(LoadOperation.Kind kind, long latencyNanos, int group) {
     latencies
@@ -64,7 +67,8 @@ public final class Stats {
   /**
    * Counts a scheduled operation of an open loop.
    *
-   * @param isStarted whether there was a client or a place in the backlog for it
+   * @param isStarted whether the operation got a client or a place in the backlog, rather than
+   *     being dropped
    */
   synchronized void due(boolean isStarted) {
     due++;
@@ -75,7 +79,10 @@ public final class Stats {
     waiting = operations;
   }
 
-  /** Adds the other instance's statistics to this one and resets them, except {@code waiting}. */
+  /**
+   * Adds the other instance's statistics to this one, and resets them there, except for the backlog
+   * size.
+   */
   synchronized void take(Stats other) {
     synchronized (other) {
       other.latencies.forEach((kind, more) -> {
@@ -100,14 +107,14 @@ public final class Stats {
     }
   }
 
-  /** Latencies of the successes in nanoseconds, all kinds together. */
+  /** Returns the latencies of all successful operations, in nanoseconds. */
   public synchronized Histogram latencies() {
     Histogram all = histogram();
     latencies.values().forEach(all::add);
     return all;
   }
 
-  /** Latencies in nanoseconds for each kind that occurred. */
+  /** Returns the latencies in nanoseconds for each kind of operation that occurred. */
   public synchronized Map<LoadOperation.Kind, Histogram> latenciesByKind() {
     return new EnumMap<>(latencies);
   }
@@ -116,7 +123,7 @@ public final class Stats {
     return latencies.values().stream().mapToLong(Histogram::getTotalCount).sum();
   }
 
-  /** Omits groups without successes. Group 0 = unknown. */
+  /** Returns the non-zero success counts by group id, where 0 means an unknown group. */
   public synchronized Map<Integer, Long> successesByGroup() {
     Map<Integer, Long> result = new TreeMap<>();
     for (int group = 0; group < MAX_GROUPS; group++) {
@@ -127,7 +134,7 @@ public final class Stats {
     return result;
   }
 
-  /** By code. */
+  /** Returns the failures by error code. */
   public synchronized Map<String, Failures> failures() {
     return new TreeMap<>(failures);
   }
@@ -136,22 +143,22 @@ public final class Stats {
     return failures.values().stream().mapToLong(Failures::count).sum();
   }
 
-  /** Conditional writes that lost the race. */
+  /** Returns the number of conditional writes that lost a race. */
   public synchronized long conflicts() {
     return conflicts;
   }
 
-  /** Operations scheduled by open loops. */
+  /** Returns the number of operations that open loops have scheduled. */
   public synchronized long due() {
     return due;
   }
 
-  /** Scheduled operations dropped because the backlog was full. */
+  /** Returns the number of scheduled operations that were dropped because the backlog was full. */
   public synchronized long notStarted() {
     return notStarted;
   }
 
-  /** Operations that are due and wait for a free client. */
+  /** Returns the number of scheduled operations that are waiting for a free client. */
   public synchronized long waiting() {
     return waiting;
   }

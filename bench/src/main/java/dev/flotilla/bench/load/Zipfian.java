@@ -3,17 +3,18 @@ package dev.flotilla.bench.load;
 import java.util.SplittableRandom;
 
 /**
- * Draws each integer i from 0 with a probability proportional to {@code 1 / (i + 1)^0.99}: the skew
- * of YCSB. Uses rejection-inversion, which is exact, takes constant time and needs no sums (Hörmann
- * and Derflinger, "Rejection-inversion to generate variates from monotone discrete distributions",
- * 1996): a point under the curve {@code x^-0.99} is drawn, and rounded to a number if it lies in
- * that number's acceptance region.
+ * Samples a Zipf distribution with YCSB's skew: the probability of each integer {@code i >= 0} is
+ * proportional to {@code 1 / (i + 1)^0.99}. The sampler uses rejection-inversion, which is exact,
+ * takes constant time and needs no precomputed sums (Hörmann and Derflinger, "Rejection-inversion
+ * to generate variates from monotone discrete distributions", 1996). A point under the curve {@code
+ * x^-0.99} is drawn, and rounded to an integer if it is within that integer's acceptance region.
  */
 record Zipfian(SplittableRandom random) {
   private static final double THETA = 0.99;
 
   /**
-   * @param count how many numbers there are, 1 or more
+   * Returns a number from 0 (inclusive) to {@code count} (exclusive), where {@code count} is at
+   * least 1.
    */
   long next(long count) {
     // The first number gets an area of exactly 1, so it is never rejected.

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Flotilla, through its Java client and {@code /api/groups}. */
+/**
+ * The Flotilla side of the resharding benchmark. Requests use the Java client, and groups are added
+ * and removed through {@code /api/groups}.
+ */
 final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private static final String GROUP = "added";
   private static final Pattern PAUSE = Pattern.compile("event=move-done .* pause_ms=(\\d+)");
@@ -28,7 +31,9 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private List<Long> pausesMillis = List.of();
 
   /**
-   * @param directory holds the nodes' logs
+   * Connects to a running cluster.
+   *
+   * @param directory the directory that contains the nodes' logs
    */
   FlotillaCluster(String balancer, Path directory) throws IOException, InterruptedException {
     this.balancer = balancer;
@@ -38,18 +43,19 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
     client = FlotillaClient.connect("http://" + balancer);
   }
 
-  /** The group of each slot at the start. */
+  /** Returns the group that owned each slot at the start. */
   List<Integer> before() {
     return before;
   }
 
-  /** The group of each slot after {@link #grow}. */
+  /** Returns the group that owned each slot after {@link #grow}. */
   List<Integer> after() {
     return after;
   }
 
   /**
-   * How long each move of {@link #grow} froze its slots, as the driver has logged it; ascending.
+   * Returns how long each slot migration of {@link #grow} blocked its slots according to the nodes'
+   * logs, in ascending order.
    */
   List<Long> pausesMillis() {
     return pausesMillis;
@@ -81,7 +87,10 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
     pausesMillis = loggedPauses();
   }
 
-  /** Does not wait for the empty group's removal, which moves nothing. */
+  /**
+   * Removes the added group, and waits only until its slots have been migrated. Deleting the empty
+   * group moves no data.
+   */
   @Override
   public void shrink() throws IOException, InterruptedException {
     groups.remove(GROUP);

@@ -2,14 +2,17 @@ package dev.flotilla.bench.moves;
 
 import java.io.IOException;
 
-/** A running cluster that can gain one group and lose it again. */
+/**
+ * A running cluster in the resharding benchmark, to which one group can be added and from which it
+ * can be removed again.
+ */
 interface GrowingCluster {
 
-  /** For one thread. It follows slots that move, as the system's clients do. */
+  /** A single-threaded client that follows migrated slots, as the system's real clients do. */
   interface Client extends AutoCloseable {
     void set(String key, String value) throws IOException;
 
-    /** Empty when the key is absent. */
+    /** Returns the key's value, or an empty string if the key is absent. */
     String get(String key) throws IOException;
 
     @Override
@@ -18,9 +21,9 @@ interface GrowingCluster {
 
   Client connect();
 
-  /** Returns when the new group has its slots. */
+  /** Adds a group, and waits until its slots have been migrated to it. */
   void grow() throws IOException, InterruptedException;
 
-  /** Returns when the new group has given its slots back. */
+  /** Migrates the added group's slots back, and waits until that is complete. */
   void shrink() throws IOException, InterruptedException;
 }

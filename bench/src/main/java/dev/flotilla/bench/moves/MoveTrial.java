@@ -19,11 +19,12 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Fills a cluster, grows it under load and shrinks it without. Each client sets and gets random
- * keys of its own, in equal parts, and checks that a get returns its last set.
+ * One run of the resharding benchmark, which preloads a cluster, adds a group under load, and
+ * removes the group without load. Each client sends equal shares of sets and gets to a disjoint set
+ * of keys, and verifies that each get returns the last value written.
  */
 final class MoveTrial {
-  /** What clients saw of the requests that began in one part of the trial. */
+  /** The client-side statistics of the requests that began during one phase of the run. */
   static final class Period {
     final Histogram micros = new ConcurrentHistogram(2);
     final AtomicLongArray longestMicrosBySlot = new AtomicLongArray(Slots.COUNT);
@@ -46,7 +47,7 @@ final class MoveTrial {
     void run(int client, GrowingCluster.Client connection) throws IOException;
   }
 
-  /** Of a key whose last set failed. */
+  /** The version of a key whose last write failed, so that its value is unknown. */
   private static final int UNKNOWN = -1;
 
   private final GrowingCluster cluster;

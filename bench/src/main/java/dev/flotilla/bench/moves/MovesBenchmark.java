@@ -26,7 +26,10 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Moves the same slots in Flotilla and in Valkey. */
+/**
+ * The {@code bench/run moves} command, which migrates the same slots in Flotilla and in Valkey and
+ * compares the impact on clients.
+ */
 @Command(
     name = "moves",
     description = {
@@ -81,7 +84,10 @@ public final class MovesBenchmark extends Benchmark {
     return requestFailed ? ExitCode.SOFTWARE : exitCode;
   }
 
-  /** Flotilla is always first, because Valkey takes its slot tables. */
+  /**
+   * Runs one round. Flotilla always goes first, because Valkey is configured with Flotilla's slot
+   * assignments.
+   */
   private void trials(Testbed testbed, Turns turns, int round)
       throws IOException, InterruptedException {
     Deployment deployment = testbed.start(Kind.SERVERS, new FlotillaStarter(groups, memoryMib()));
@@ -113,7 +119,12 @@ public final class MovesBenchmark extends Benchmark {
         .run(Timing.duration(timing.warmup), Timing.duration(timing.seconds));
   }
 
-  /** Turns one system's trial into samples. */
+  /**
+   * Converts one system's results to samples and stores them.
+   *
+   * @param before the group that owns each slot before a group is added
+   * @param after the group that owns each slot afterwards
+   */
   private record Outcome(
       Turns turns,
       RunLog log,

@@ -19,8 +19,9 @@ import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /**
- * Valkey 9 in cluster mode, which moves slots with {@code CLUSTER MIGRATESLOTS}. Each group is a
- * primary and two replicas, with the append-only file and its default of one sync a second.
+ * The Valkey side of the resharding benchmark: Valkey 9 in cluster mode, which migrates slots with
+ * {@code CLUSTER MIGRATESLOTS}. Each group is a primary with two replicas, using the append-only
+ * file with its default of one fsync per second.
  */
 final class ValkeyCluster implements GrowingCluster {
   private static final int SERVERS_PER_GROUP = 3;
@@ -31,12 +32,17 @@ final class ValkeyCluster implements GrowingCluster {
   private final List<Integer> groups;
   private final int firstPort;
 
-  /** Where clients last found each slot; shared, as in a pooled cluster client. */
+  /**
+   * The last known port of each slot's primary. All clients share this cache, as in a pooled
+   * cluster client.
+   */
   private final AtomicIntegerArray ports = new AtomicIntegerArray(Slots.COUNT);
 
   /**
-   * @param before the group of each slot at the start
-   * @param after the group of each slot once the cluster has grown
+   * Creates a cluster without starting it.
+   *
+   * @param before the group that owns each slot at the start
+   * @param after the group that owns each slot once the cluster has grown
    */
   ValkeyCluster(List<Integer> before, List<Integer> after, int firstPort) {
     this.before = before;
@@ -89,7 +95,7 @@ final class ValkeyCluster implements GrowingCluster {
     command.addAll(List.of("--cluster-enabled", "yes", "--cluster-allow-replica-migration", "no"));
     command.addAll(List.of("--repl-diskless-sync-delay", "0"));
     Process server = processes.start("valkey-" + port, command, Map.of());
-    // Only the server that was started here may be configured, not another one on its port.
+    // Check the process id, so that an unrelated server on the same port is never reconfigured.
     String itself = "process_id:" + server.pid() + "\r";
     Await.until(
         "Valkey answers",
@@ -124,7 +130,7 @@ final class ValkeyCluster implements GrowingCluster {
     }
   }
 
-  /** The first and the last slot of each run. */
+  /** Returns the first and last slot of each contiguous range of included slots. */
   private static List<String> ranges(IntPredicate included) {
     List<String> bounds = new ArrayList<>();
     for (int slot = 0; slot < Slots.COUNT; slot++) {
@@ -153,7 +159,8 @@ final class ValkeyCluster implements GrowingCluster {
   }
 
   /**
-   * One pair at a time: all share a group, which takes part in one of Flotilla's moves at a time.
+   * Migrates the slots for one pair of groups at a time. This matches Flotilla, where a group takes
+   * part in one migration at a time, and every pair includes the added group.
    */
   private void migrate(List<Integer> from, List<Integer> to)
       throws IOException, InterruptedException {

@@ -27,12 +27,18 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** Sends unary calls to etcd's KV service. Each connection has a fixed channel. */
+/**
+ * The load generator's gRPC client for etcd's KV service. Each simulated connection always uses the
+ * same channel.
+ */
 public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
     implements CallbackDriver.Client {
 
   /**
-   * @param separate whether each connection has a channel, and so a TCP connection, of its own
+   * Returns a driver factory for the given server.
+   *
+   * @param separate whether each simulated connection gets a dedicated channel, and so a dedicated
+   *     TCP connection
    */
   public static Driver.Factory drivers(
       InetSocketAddress server, boolean separate, Duration timeout) {
@@ -113,7 +119,7 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
     return CheckedAnswer.failed(status.getCode().name(), Effect.UNKNOWN, status.toString());
   }
 
-  /** Every write makes a new revision of the store. */
+  /** Validates a write's response, which must carry the store's new revision. */
   private static CheckedAnswer written(ResponseHeader header) {
     return header.getRevision() > 0
         ? CheckedAnswer.succeeded(0, header.getRevision())

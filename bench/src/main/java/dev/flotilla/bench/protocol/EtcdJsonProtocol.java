@@ -11,7 +11,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** etcd's JSON gateway: puts and reads. Bytes are base64, Jackson's default. */
+/**
+ * Encodes benchmark puts and reads for etcd's JSON gateway, and validates the responses. The
+ * gateway expects bytes in base64, which is Jackson's default.
+ */
 public final class EtcdJsonProtocol extends HttpProtocol {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 

@@ -10,7 +10,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** {@code POST /request} with the fields {@code key} and {@code request}. */
+/**
+ * Encodes benchmark operations for the balancer's HTTP form API, and validates the responses. A
+ * request is a {@code POST /request} with the fields {@code key} and {@code request}, where the
+ * latter is {@code SET|key|value} or {@code GET|key|}.
+ */
 public final class FormProtocol extends HttpProtocol {
   private static final byte[] DONE =
       "{\"response\":\"\",\"error_code\":\"SUCCESS\"}".getBytes(UTF_8);
@@ -26,7 +30,7 @@ public final class FormProtocol extends HttpProtocol {
     super(authority);
   }
 
-  /** The request's body. */
+  /** Returns the URL-encoded request body. */
   static byte[] form(LoadOperation operation) {
     byte[] key = escaped(operation.key());
     return switch (operation) {
@@ -68,8 +72,8 @@ public final class FormProtocol extends HttpProtocol {
   }
 
   /**
-   * The value from the response; null when the key is absent. A value without escapes is copied
-   * directly, because JSON parsing would dominate the client's cost.
+   * Returns the value in a response, or null if the key is absent. A value without escapes is
+   * copied directly, because JSON parsing would dominate the client's cost.
    */
   private static byte @Nullable [] value(HttpAnswer answer) {
     byte[] body = answer.body();

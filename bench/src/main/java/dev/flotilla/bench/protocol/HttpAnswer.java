@@ -11,15 +11,19 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An HTTP response, with accessors for the balancer's headers and JSON fields.
+ * An HTTP response received by the load generator, with accessors for the balancer's headers and
+ * JSON fields.
  *
- * @param header finds a header's value by its name; null when it is missing
+ * @param header returns the value of the named header, or null if it is missing
  */
 public record HttpAnswer(int status, Function<String, @Nullable String> header, byte[] body) {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final String PRESENT = "1|";
 
-  /** The JSON fields of form responses and of errors from both APIs. */
+  /**
+   * The JSON fields of the form API's responses, and of error responses from the form and REST
+   * APIs.
+   */
   private record Body(
       @Nullable String response,
       @JsonAlias("error_code") @Nullable String code,
@@ -35,7 +39,10 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
     }
   }
 
-  /** The number at the end of the group's name: {@code g2} gives 2; 0 without one. */
+  /**
+   * Returns the number at the end of the responding group's name, such as 2 for {@code g2}, or 0 if
+   * there is none.
+   */
   int groupNumber() {
     String group = Objects.requireNonNullElse(header.apply("X-Flotilla-Group"), "");
     int number = 0;
@@ -50,7 +57,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
     return number;
   }
 
-  /** The key's revision; 0 when the header is missing or the key is absent. */
+  /** Returns the key's revision, or 0 if the header is missing or the key is absent. */
   long revision() {
     String text = header.apply("X-Flotilla-Revision");
     return text == null ? 0 : Long.parseLong(text);
@@ -60,7 +67,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
     return new String(body, StandardCharsets.UTF_8);
   }
 
-  /** The value that a form's GET found; null when it found none. */
+  /** Returns the value from a GET through the form API, or null if there is none. */
   @Nullable String value() {
     String response = status == 200 ? json().response : null;
     return response != null && response.startsWith(PRESENT)
@@ -68,7 +75,10 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
         : null;
   }
 
-  /** Converts an error response. The outcome is unknown unless the body says not_applied. */
+  /**
+   * Converts an error response to a failure. The outcome is unknown unless the body says {@code
+   * not_applied}.
+   */
   CheckedAnswer refused() {
     Body json = json();
     return CheckedAnswer.failed(

@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Base class of the HTTP/1.1 protocols. Writes requests directly into the send buffer, to save
- * processor time that the client shares with the servers.
+ * The base class of the load generator's HTTP/1.1 protocols. Requests are written directly into the
+ * send buffer, to save CPU time on a machine that the client shares with the servers.
  */
 public abstract class HttpProtocol implements Protocol<HttpAnswer> {
   private static final int MAX_BODY_BYTES = 8 << 20;
@@ -32,9 +32,7 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
 
   private final String host;
 
-  /**
-   * @param authority host and port for the Host header
-   */
+  /** Creates a protocol that sends the given host:port in the Host header. */
   protected HttpProtocol(String authority) {
     this.host = " HTTP/1.1\r\nHost: " + authority + "\r\n";
   }
@@ -55,8 +53,8 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
   /**
    * Writes a request.
    *
-   * @param line method and path
-   * @param headers each with its end of line
+   * @param line the method and path
+   * @param headers additional headers, each terminated by CRLF
    */
   protected final void write(ByteBuf out, String line, String headers, byte[] body) {
     String head = line + host + headers + "Content-Length: " + body.length + "\r\n\r\n";

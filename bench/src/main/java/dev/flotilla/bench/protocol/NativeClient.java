@@ -18,10 +18,13 @@ import dev.flotilla.proto.operation.Conditions;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Sends operations through the Java client's router, either shared or one per connection. */
+/**
+ * Sends benchmark operations directly to the nodes through the Java client's router. The simulated
+ * connections either share one router or have one each.
+ */
 final class NativeClient implements CallbackDriver.Client {
 
-  /** One router, with its own identity and streams to the nodes. */
+  /** A router, which has its own client id, and its gRPC streams to the nodes. */
   record Member(KvService database, NodeConnections streams) {}
 
   private final List<Member> members;

@@ -24,7 +24,10 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Opens drivers that go straight to the leaders, over the native stream. */
+/**
+ * Opens load generator drivers that bypass the balancer and send requests directly to the group
+ * leaders, over the Java client's native gRPC stream.
+ */
 public final class NativeDrivers implements Driver.Factory, AutoCloseable {
 
   private static final int MAX_IN_FLIGHT = 16_384;
@@ -39,12 +42,14 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
   private final Layout layout;
 
   /**
-   * @param cluster the expected cluster id; null accepts any
-   * @param nodes host:port of some nodes' gRPC servers
-   * @param threads event loops for all drivers together
-   * @param separate whether every connection is a client of its own
-   * @param timeout of an operation, including retries
-   * @throws IOException when the cluster is not found
+   * Discovers the cluster's layout (its groups, members and slots).
+   *
+   * @param cluster the expected cluster id, or null to accept any
+   * @param nodes the gRPC host:port of one or more nodes
+   * @param threads the total number of event loops for all drivers
+   * @param separate whether each simulated connection gets a separate client
+   * @param timeout the timeout of an operation, including retries
+   * @throws IOException if the cluster is not found
    */
   public NativeDrivers(
       @Nullable String cluster, List<String> nodes, int threads, boolean separate, Duration timeout)
@@ -62,12 +67,12 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
     }
   }
 
-  /** The cluster's id. */
+  /** Returns the cluster's id. */
   public String cluster() {
     return layout.clusterId();
   }
 
-  /** The group that had the key when the cluster was found. */
+  /** Returns the group that owned the key at the time of discovery. */
   public int groupOf(byte[] key) {
     return layout.slots().groupOf(Slots.of(key));
   }

@@ -9,13 +9,15 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 
 /**
- * Encodes operations and checks answers. Stateless.
+ * A wire protocol of the load generator, which encodes operations and validates responses.
+ * Implementations are stateless.
  *
- * @param <M> an answer as the decoder delivers it
+ * @param <M> the type of a decoded response
  */
 public interface Protocol<M> {
   /**
-   * Adds the handlers that decode {@code M}. They throw {@code DecoderException} on invalid input.
+   * Adds the handlers that decode {@code M}. The handlers throw {@code DecoderException} on invalid
+   * input.
    */
   void addDecoder(ChannelPipeline pipeline);
 
@@ -24,15 +26,15 @@ public interface Protocol<M> {
 
   CheckedAnswer check(LoadOperation operation, M answer);
 
-  /** Whether the connection can carry another request after this answer. */
+  /** Returns whether the connection can carry another request after this response. */
   default boolean keepsAlive(M answer) {
     return true;
   }
 
   /**
-   * Drivers that speak this protocol to a server.
+   * Returns a factory for client drivers that use this protocol with the given server.
    *
-   * @param timeout per operation
+   * @param timeout the timeout of each operation
    */
   default Driver.Factory drivers(InetSocketAddress server, Duration timeout) {
     return connections -> new SocketDriver<>(server, connections, this, timeout.toNanos());

@@ -11,7 +11,10 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A blocking connection to a Redis port on this machine. Each character stands for one byte. */
+/**
+ * A minimal blocking Redis client for a port on this machine. Strings use ISO-8859-1, so each
+ * character represents one byte.
+ */
 public final class RespConnection implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 10_000;
 
@@ -26,14 +29,15 @@ public final class RespConnection implements AutoCloseable {
   }
 
   /**
-   * Returns the reply as text: an error begins with "-", and an array's items are joined by spaces.
+   * Sends a command and returns the reply as text. An error begins with "-", and an array's items
+   * are joined by spaces.
    */
   public String call(List<String> command) throws IOException {
     send(command);
     return reply();
   }
 
-  /** Like {@link #call}, but an error is thrown. */
+  /** Sends a command like {@link #call}, but throws if the reply is an error. */
   public String require(String... command) throws IOException {
     String reply = call(List.of(command));
     if (reply.startsWith("-")) {
@@ -42,12 +46,12 @@ public final class RespConnection implements AutoCloseable {
     return reply;
   }
 
-  /** Does not wait for the reply. */
+  /** Sends a command without waiting for the reply. */
   public void send(List<String> command) throws IOException {
     sendAll(List.of(command));
   }
 
-  /** The same for several commands, in one write. */
+  /** Sends several commands in one write, without waiting for the replies. */
   public void sendAll(List<List<String>> commands) throws IOException {
     StringBuilder request = new StringBuilder();
     for (List<String> command : commands) {
@@ -59,7 +63,7 @@ public final class RespConnection implements AutoCloseable {
     socket.getOutputStream().write(request.toString().getBytes(ISO_8859_1));
   }
 
-  /** The next reply, as {@link #call} returns it. */
+  /** Reads the next reply, in the format that {@link #call} returns. */
   public String reply() throws IOException {
     String line = line();
     return switch (line.charAt(0)) {

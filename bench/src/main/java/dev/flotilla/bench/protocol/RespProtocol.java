@@ -24,10 +24,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Redis's commands in RESP2.
+ * Encodes benchmark operations as Redis commands in RESP2, and validates the replies.
  *
- * @param write makes the words of a write. SET must be answered with OK, others with a number
- * @param depth the commands in each operation; above 1 it is a {@link LoadOperation.Pipeline}
+ * @param write builds the command for a write operation. The expected reply is OK for SET, and an
+ *     integer for any other command
+ * @param depth the number of commands per operation; above 1, operations are {@link
+ *     LoadOperation.Pipeline}s
  * @param waitsForDisks whether {@code WAITAOF 1 1 0} is sent together with each operation
  */
 public record RespProtocol(
@@ -44,12 +46,14 @@ public record RespProtocol(
   static final Answer POSITIVE_NUMBERS = new Answer("*", NONE);
 
   /**
-   * @param line {@code +OK}, {@code -ERR ...}, or only the sign of another type
-   * @param value the content of a bulk string; otherwise empty
+   * A decoded reply.
+   *
+   * @param line {@code +OK}, {@code -ERR ...}, or only the type prefix for other RESP types
+   * @param value the content of a bulk string, or empty for other types
    */
   public record Answer(String line, byte[] value) {}
 
-  /** SET and GET. */
+  /** Creates a protocol that writes with SET and reads with GET. */
   public RespProtocol(int depth, boolean waitsForDisks) {
     this(SetWords.INSTANCE, depth, waitsForDisks);
   }
@@ -135,7 +139,10 @@ public record RespProtocol(
     return answer.line.equals(line) ? CheckedAnswer.OK : CheckedAnswer.mismatch(answer.line);
   }
 
-  /** Copies the replies of one operation out of Netty's buffers, as the driver releases nothing. */
+  /**
+   * Collects the replies of one operation. The replies are copied out of Netty's buffers, because
+   * the consumer does not release buffers.
+   */
   private static final class AnswerDecoder extends MessageToMessageDecoder<RedisMessage> {
     private final int replies;
     private List<Answer> answers = new ArrayList<>();

@@ -12,8 +12,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * {@code GET} and {@code PUT /v1/kv/{key}} with values as bodies, {@code If-Match} for conditional
- * writes, and lists for scans. Refusals are problem documents (RFC 9457).
+ * Encodes benchmark operations for the balancer's REST API, and validates the responses. The API
+ * uses {@code GET} and {@code PUT /v1/kv/{key}} with values as bodies, {@code If-Match} for
+ * conditional writes, and key listings for scans. Errors are problem documents (RFC 9457).
  */
 public final class RestProtocol extends HttpProtocol {
 
@@ -73,7 +74,9 @@ public final class RestProtocol extends HttpProtocol {
   }
 
   /**
-   * @param before the revision that the write replaced; 0 when that is not known
+   * Validates a write's response.
+   *
+   * @param before the revision that the write replaced, or 0 if unknown
    */
   private static CheckedAnswer written(long before, HttpAnswer answer) {
     if (answer.status() != 200 && answer.status() != 201) {

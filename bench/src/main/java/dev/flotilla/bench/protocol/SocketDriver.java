@@ -27,9 +27,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many connections, each with one request at a time, driven by the thread that polls.
+ * A load generator driver over plain TCP connections, each of which has one request in flight at a
+ * time. Netty's event loop runs on the thread that calls {@link #poll}.
  *
- * @param <M> an answer as the protocol's codec delivers it
+ * @param <M> the type of a decoded response
  */
 public final class SocketDriver<M> implements Driver {
 
@@ -48,7 +49,10 @@ public final class SocketDriver<M> implements Driver {
   private record Answered(int connection, LoadOperation operation, CheckedAnswer answer) {}
 
   /**
-   * @param timeoutNanos per operation; after a timeout the outcome is unknown
+   * Creates a driver that connects lazily.
+   *
+   * @param timeoutNanos the timeout of each operation, after which the outcome of a sent request is
+   *     unknown
    */
   public SocketDriver(
       InetSocketAddress server, int connections, Protocol<M> protocol, long timeoutNanos) {
@@ -88,7 +92,8 @@ public final class SocketDriver<M> implements Driver {
         connection.checkDeadline(now);
       }
     }
-    // Only the answers queued so far: a listener may submit an operation that fails at once.
+    // Deliver only the results queued so far, because a listener may submit an operation that fails
+    // immediately.
     for (int i = answered.size(); i > 0; i--) {
       Answered next = answered.remove();
       listener.answered(next.connection, next.operation, next.answer);
@@ -117,14 +122,14 @@ public final class SocketDriver<M> implements Driver {
     private long deadlineNanos;
     private int connects;
 
-    // Consecutive connection attempts without an answer. Each doubles the reconnect delay.
+    // The consecutive connection attempts without a response. Each doubles the reconnect delay.
     private int failedAttempts;
 
     Connection(int number) {
       this.number = number;
     }
 
-    /** This handler is reused for the new channel after a reconnect. */
+    /** Returns true, because this handler is reused for the new channel after a reconnect. */
     @Override
     public boolean isSharable() {
       return true;
@@ -157,7 +162,7 @@ public final class SocketDriver<M> implements Driver {
 
     private void connect(LoadOperation wanted) {
       if (operation != wanted) {
-        return; // timed out while it waited
+        return; // The operation timed out during the reconnect delay.
       }
       failedAttempts++;
       bootstrap
@@ -191,7 +196,7 @@ public final class SocketDriver<M> implements Driver {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The protocol's own decoder made the answer.
+    @SuppressWarnings("unchecked") // The protocol's own decoder produced the message.
     public void channelRead(ChannelHandlerContext context, Object message) {
       LoadOperation pending = operation;
       if (context.channel() != channel || pending == null) {
@@ -220,7 +225,10 @@ public final class SocketDriver<M> implements Driver {
       broken(context, "CONNECTION", Effect.UNKNOWN, "connection closed by the server");
     }
 
-    /** An idle connection may be closed by the server; that is no failure. */
+    /**
+     * Disconnects, and fails the operation in flight if there is one. The server may close an idle
+     * connection without causing a failure.
+     */
     private void broken(ChannelHandlerContext context, String code, Effect effect, String why) {
       if (context.channel() == channel) {
         disconnect();
@@ -234,7 +242,7 @@ public final class SocketDriver<M> implements Driver {
       if (operation != null && now - deadlineNanos >= 0) {
         // A request that was never sent cannot have had an effect.
         Effect effect = channel == null ? Effect.NOT_APPLIED : Effect.UNKNOWN;
-        // A late answer on this connection would be mistaken for the next request's.
+        // Disconnect, because a late response would be mistaken for that of the next request.
         disconnect();
         fail("CLIENT_TIMEOUT", effect, "no answer in time");
       }

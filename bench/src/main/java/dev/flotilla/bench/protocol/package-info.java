@@ -1,7 +1,7 @@
 /**
- * Request-response protocols over TCP connections, one operation at a time on each: the two HTTP
- * interfaces of a balancer, and the protocols of compared systems. Netty's event loop runs on the
- * thread that polls, which avoids thread switches.
+ * The load generator's protocol clients: request-response protocols over TCP, with one operation at
+ * a time per connection. The package covers a balancer's two HTTP APIs and the protocols of the
+ * compared systems. Netty's event loop runs on the polling thread, which avoids context switches.
  */
 @NullMarked
 package dev.flotilla.bench.protocol;

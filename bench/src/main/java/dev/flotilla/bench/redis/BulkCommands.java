@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** Fills and reads a server with large commands in pipelines. */
+/**
+ * Loads and reads benchmark data on a Redis port, using pipelines of large multi-element commands.
+ */
 public final class BulkCommands implements AutoCloseable {
   static final int ELEMENTS = 1_000;
   static final int DEPTH = 4;
@@ -24,10 +26,10 @@ public final class BulkCommands implements AutoCloseable {
   }
 
   /**
-   * Sends a command for each thousand elements, and returns the replies.
+   * Sends one command per thousand elements, and returns the replies.
    *
-   * @param head the words that each command begins with
-   * @param element makes the words of an element from its number
+   * @param head the command name and the leading arguments of each command
+   * @param element returns the arguments for the element with the given index
    */
   public List<String> each(List<String> head, int count, IntFunction<List<String>> element)
       throws IOException, InterruptedException {
@@ -52,7 +54,10 @@ public final class BulkCommands implements AutoCloseable {
     return pipeline(List.of(List.of(command))).getFirst();
   }
 
-  /** A command that had no effect is sent again, after the others. */
+  /**
+   * Sends the commands as a pipeline and returns their replies. A command that fails with a
+   * retryable error is resent after the others.
+   */
   List<String> pipeline(List<List<String>> commands) throws IOException, InterruptedException {
     for (List<String> command : commands) {
       connection.send(command);
@@ -66,7 +71,7 @@ public final class BulkCommands implements AutoCloseable {
         Thread.sleep(PAUSE);
         replies.set(i, connection.call(commands.get(i)));
       }
-      // Generated values begin with a digit.
+      // Only an error begins with "-", because generated values begin with a digit.
       if (replies.get(i).startsWith("-")) {
         throw new IOException(commands.get(i).getFirst() + " was refused: " + replies.get(i));
       }

@@ -11,7 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** BullMQ's producers and workers, in a process of Node that stays warm between its turns. */
+/**
+ * A load generator that runs BullMQ producers and workers in a Node.js process, which stays warm
+ * between measured runs.
+ */
 record BullJobs(Processes processes, Process node) implements RedisLoad.Generator {
 
   static BullJobs start(Testbed testbed, List<Integer> ports, boolean waitsForDisks)
@@ -30,7 +33,10 @@ record BullJobs(Processes processes, Process node) implements RedisLoad.Generato
     return new BullJobs(processes, processes.startToRead("bullmq", command));
   }
 
-  /** The script ends itself if a turn takes too long. */
+  /**
+   * Runs the load for the lead-in and then measures it. No timeout is needed, because the script
+   * exits if a run takes too long.
+   */
   @Override
   public Reading run(double leadIn, double seconds) throws IOException {
     String line = null;

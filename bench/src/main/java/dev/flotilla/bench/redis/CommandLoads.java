@@ -20,13 +20,16 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
-/** The loads that repeat one command, and the data that they need. */
+/**
+ * Creates the Redis benchmark's workloads that repeat a single command, and preloads the data that
+ * they need.
+ */
 final class CommandLoads {
   private static final int PIPELINE_DEPTH = 16;
   private static final int ELEMENT_BYTES = 16;
   private static final int PROGRESS_ELEMENTS = 1_000_000;
 
-  /** The types of a large collection. */
+  /** The collection types that can be benchmarked, with their write and length commands. */
   enum CollectionType {
     ZSET("ZADD", "ZCARD"),
     HASH("HSET", "HLEN");
@@ -59,7 +62,7 @@ final class CommandLoads {
     return loop(port, new RespProtocol(1, false), reads(strings));
   }
 
-  /** On the same keys as SET and GET. */
+  /** Returns a load of HTTP form posts on the same keys that SET and GET use. */
   CommandLoop forms(String http, int port, boolean writes)
       throws IOException, InterruptedException {
     fillStrings(port);
@@ -68,7 +71,9 @@ final class CommandLoads {
         RedisServers.port(http), new FormProtocol(http), writes ? writes(same) : reads(same));
   }
 
-  /** At a port whose keys another port has filled. */
+  /**
+   * Returns a GET load without preloading, for keys that were already loaded through another port.
+   */
   CommandLoop getAt(int port) {
     return loop(port, new RespProtocol(1, false), reads(strings));
   }
@@ -119,10 +124,13 @@ final class CommandLoads {
     return new CommandLoop(ports, Scale.CLIENTS, protocol, writes(strings), log);
   }
 
-  /** Gives random elements of one collection a new score or value, so its size stays. */
+  /**
+   * Returns a load that updates the score or value of random elements of one collection, whose size
+   * stays constant.
+   */
   CommandLoop collection(int port, CollectionType type, int size, boolean waitsForDisks)
       throws IOException, InterruptedException {
-    // The tag keeps collections of all sizes in one group.
+    // The hash tag puts the collections of all sizes in the same group.
     String key = "{bench}" + RunLog.label(type) + "-" + size;
     Dataset elements = new Dataset("member-", size, ELEMENT_BYTES);
     fill(port, key, type, elements);
@@ -139,7 +147,10 @@ final class CommandLoads {
     return Integer.toString(ThreadLocalRandom.current().nextInt(size));
   }
 
-  /** An earlier run may have filled it. Ascending scores are cheaper to load than random ones. */
+  /**
+   * Fills the collection, unless an earlier run has done so. The scores are ascending, which is
+   * cheaper to load than random scores.
+   */
   private void fill(int port, String key, CollectionType type, Dataset elements)
       throws IOException, InterruptedException {
     int size = elements.initialCount();

@@ -23,9 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * A closed loop of connections, which are divided among the ports. Each port has a thread.
+ * A closed-loop load whose connections are divided among local ports, with one thread per port.
  *
- * @param operations makes the next one, for any thread
+ * @param operations generates the next operation, and is called from all threads
  */
 public record CommandLoop(
     List<Integer> ports,
@@ -35,7 +35,10 @@ public record CommandLoop(
     RunLog log)
     implements RedisLoad.Generator {
 
-  /** Counts the failures outside the measured time too, as a timeout tends to come after it. */
+  /**
+   * Runs the load unmeasured for the lead-in, and then measures it. Failures outside the measured
+   * interval are counted too, because timeouts tend to occur after the interval ends.
+   */
   @Override
   public Reading run(double leadIn, double seconds) throws IOException, InterruptedException {
     AtomicLong failures = new AtomicLong();
@@ -58,13 +61,12 @@ public record CommandLoop(
         reading.details());
   }
 
-  /** The same with one connection. */
   CommandLoop alone() {
     return new CommandLoop(ports, 1, protocol, operations, log);
   }
 
   private OperationSource source(AtomicLong failures) {
-    // With the same seed, a turn would find the keys of the one before in the caches.
+    // Use a new seed, or this run would find the previous run's keys in the caches.
     SplittableRandom random = new SplittableRandom();
     return new OperationSource() {
       @Override

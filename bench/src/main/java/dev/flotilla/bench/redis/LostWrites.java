@@ -27,12 +27,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Kills a leader under writes to new keys, and counts the acknowledged ones that are gone. */
+/**
+ * Measures data loss in a failover: kills the leader while clients write new keys, and counts the
+ * acknowledged writes that are missing afterwards.
+ */
 final class LostWrites {
   private static final Duration BEFORE = Duration.ofSeconds(1);
   private static final Duration STALL = Duration.ofSeconds(2);
 
-  /** Finds the port that has the data after the failover. */
+  /** Completes the failover and returns the port that then serves the data. */
   private interface Successor {
     int port() throws IOException, InterruptedException;
   }
@@ -41,7 +44,7 @@ final class LostWrites {
   private final Deployment cluster;
   private final int port;
 
-  /** Of Flotilla's nodes, by their names. A node that was killed has a new one. */
+  /** The process ids of Flotilla's nodes by node name, updated when a killed node is restarted. */
   private final Map<String, Long> pids = new LinkedHashMap<>();
 
   private final List<JsonNode> nodes;
@@ -64,7 +67,9 @@ final class LostWrites {
     return count(fault, cluster, port, victim, followers, () -> port);
   }
 
-  /** Promotes the replica that has the most, as Sentinel would. */
+  /**
+   * Measures Valkey, promoting the replica with the highest replication offset as Sentinel would.
+   */
   static Reading ofValkey(RedisRow fault, Deployment valkey)
       throws IOException, InterruptedException {
     List<Integer> ports = valkey.servers.addresses().stream().map(RedisServers::port).toList();
@@ -82,7 +87,10 @@ final class LostWrites {
         });
   }
 
-  /** Waits until the replica has read all that its socket still held. */
+  /**
+   * Returns the replica's final replication offset, after it has drained its socket and noticed
+   * that the primary is gone.
+   */
   private static long lastOffset(int replica) throws IOException, InterruptedException {
     Await.until(
         "a replica has lost its primary",

@@ -10,7 +10,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Moves a Redis in and out. Each figure is a ratio of two times of one run, so there are no rounds.
+ * The {@code bench/run migration} command, which times the migration of a Redis data set into
+ * Flotilla and back. Each result is a ratio of two times from the same run, so there are no
+ * repeated rounds.
  */
 @Command(
     name = "migration",
@@ -21,6 +23,10 @@ import picocli.CommandLine.Option;
 public final class MigrationBenchmark extends Benchmark {
   private static final int FEW_KEYS = 10_000;
 
+  /**
+   * The migration methods: RDB file import and export, bootstrapping a new cluster from an RDB file
+   * ({@code FOUNDING}), and live copying.
+   */
   private enum Part {
     FILES,
     FOUNDING,

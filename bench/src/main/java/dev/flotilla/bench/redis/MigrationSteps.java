@@ -20,15 +20,25 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The servers and the timed steps of {@link MigrationBenchmark}. Times are in seconds. */
+/**
+ * Runs the servers and the timed steps of {@link MigrationBenchmark}, which migrates data between
+ * Redis and Flotilla. Times are in seconds.
+ */
 final class MigrationSteps {
   private static final Duration LIMIT = Duration.ofHours(2);
   private static final int VALUE_BYTES = 256;
   private static final int WRITES_PER_STEP = 20;
 
-  /** With {@link #WRITES_PER_STEP}, the writer changes 1,000 keys per second. */
+  /**
+   * The interval between write batches. With {@link #WRITES_PER_STEP}, this gives 1,000 writes per
+   * second.
+   */
   private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
 
+  /**
+   * The durations of a live copy: until the command prompts the operator to stop the writers, and
+   * from that stop until the command exits.
+   */
   record LiveTimes(String command, double untilPrompt, double afterStop) {}
 
   private final Testbed testbed;
@@ -52,8 +62,8 @@ final class MigrationSteps {
   }
 
   /**
-   * A quarter of the keys are small hashes, half expire, and one sorted set has half as many
-   * members.
+   * Fills Redis with test data. A quarter of the keys are small hashes, and half have a TTL. One
+   * additional sorted set has half as many members as there are keys.
    */
   void fillRedis(int keys) throws IOException, InterruptedException {
     timeRedis("flushall");
@@ -123,7 +133,9 @@ final class MigrationSteps {
     }
   }
 
-  /** Copies into a new cluster, and then back into the emptied Redis. */
+  /**
+   * Runs a live copy from Redis into a new cluster, and then another back into the emptied Redis.
+   */
   List<LiveTimes> copyInAndOut(int keys) throws IOException, InterruptedException {
     startCluster();
     LiveTimes in = copyUnderWrites("import", redisPort, keys);

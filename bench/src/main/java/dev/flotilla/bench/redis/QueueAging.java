@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Passes many elements through a queue that is never empty, and makes a new one as long.
+ * Ages a Redis list by passing many elements through it without ever emptying it, and measures the
+ * disk space that remains in use. A fresh list of the same length is created for comparison.
  *
- * @param nodes the host:port at which each serves its metrics
+ * @param nodes the host:port of each node's metrics endpoint
  */
 record QueueAging(int port, List<String> nodes, int pushes) {
   static final int ELEMENT_BYTES = 64;
@@ -28,13 +29,15 @@ record QueueAging(int port, List<String> nodes, int pushes) {
   private static final String STATE = "flotilla_state_disk_bytes";
   private static final String LOG = "flotilla_wal_size_bytes";
 
-  /** The queues hold a hundredth of the pushes. */
+  /** Returns the length of both lists. */
   private int length() {
     return pushes / 100;
   }
 
   /**
-   * @param settleSeconds how long the nodes get to give the space back
+   * Ages the list, and returns the throughput and disk usage.
+   *
+   * @param settleSeconds the time that the nodes get to reclaim disk space
    */
   Reading age(double settleSeconds) throws IOException, InterruptedException {
     double stateBefore = sum(STATE);
@@ -92,7 +95,7 @@ record QueueAging(int port, List<String> nodes, int pushes) {
         i -> List.of(BulkCommands.text(jobs.set(i, random).value())));
   }
 
-  /** Of all nodes and groups. */
+  /** Returns the sum of a metric over all nodes and groups. */
   private double sum(String metric) throws IOException, InterruptedException {
     double sum = 0;
     for (String node : nodes) {

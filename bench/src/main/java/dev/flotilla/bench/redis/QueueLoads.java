@@ -12,22 +12,30 @@ import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 
-/** Times single commands on lists, and measures what blocked workers cost. */
+/**
+ * The Redis benchmark's job queue workloads, which measure the latency of single list commands and
+ * the CPU cost of blocked workers.
+ */
 record QueueLoads(int port) {
   private static final int WORKERS = 1_000;
   private static final String QUEUE = "{bench}waking";
   private static final String JOB = "0".repeat(QueueAging.ELEMENT_BYTES);
   private static final Duration QUIET_LIMIT = Duration.ofSeconds(30);
 
-  /** Lets the followers and the worker's first read finish. A SET gets the same pause. */
+  /**
+   * The delay before each timed push, which lets the followers and the worker's initial read
+   * finish. The baseline SET uses the same delay.
+   */
   private static final Duration PAUSE = Duration.ofMillis(5);
 
-  /** Returns the nanoseconds of its timed part. */
+  /**
+   * One iteration of a workload, which returns the duration of its timed section in nanoseconds.
+   */
   private interface Step {
     long run() throws IOException, InterruptedException;
   }
 
-  /** A SET in the queue's group. */
+  /** Measures the latency of a SET in the queue's group, as a baseline for the wake-up latency. */
   Reading commits(double leadIn, double seconds) throws IOException, InterruptedException {
     try (RespConnection client = new RespConnection(port)) {
       return repeat(
@@ -40,6 +48,10 @@ record QueueLoads(int port) {
     }
   }
 
+  /**
+   * Measures the time from sending a push until a worker that is blocked in BLPOP receives the
+   * element.
+   */
   Reading wakings(double leadIn, double seconds) throws IOException, InterruptedException {
     Histogram afterReply = new Histogram(3);
     try (RespConnection producer = new RespConnection(port);
@@ -68,7 +80,10 @@ record QueueLoads(int port) {
     }
   }
 
-  /** A push that is not timed keeps the queue's length. */
+  /**
+   * Returns a load that times LPOP. An untimed push before each pop keeps the queue's length
+   * constant.
+   */
   RedisLoad.Generator pops(String queue) {
     return (leadIn, seconds) -> {
       try (RespConnection client = new RespConnection(port)) {
@@ -83,7 +98,10 @@ record QueueLoads(int port) {
     };
   }
 
-  /** Each worker waits for a list or a stream of its own, and must get a job from it at the end. */
+  /**
+   * Measures the servers' CPU usage with and without blocked workers. Each worker blocks on a
+   * separate list or stream, and must receive an element from it at the end.
+   */
   Reading blocked(List<Long> pids, double seconds, boolean onStreams)
       throws IOException, InterruptedException {
     double without = percentOfACore(pids, seconds);

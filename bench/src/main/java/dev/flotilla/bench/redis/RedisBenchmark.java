@@ -41,7 +41,11 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The targets for the speed of the Redis port. */
+/**
+ * The {@code bench/run redis} command, which compares Flotilla's Redis port with its HTTP API, with
+ * Valkey and Kvrocks, and with the performance targets. The package documentation describes the
+ * individual parts.
+ */
 @Command(
     name = "redis",
     description = {
@@ -54,10 +58,16 @@ public final class RedisBenchmark extends Benchmark {
   private static final int LARGE_TIMES = 10;
   private static final int STALE_PORT_OFFSET = 290;
 
-  /** A sixth of it holds 100,000 of the benchmark's records. */
+  /**
+   * The heap of the balancer for uncached reads. Its cache gets a sixth of the heap, which holds
+   * 100,000 of the benchmark's records.
+   */
   private static final String SMALL_HEAP = "-Xms144m -Xmx144m";
 
-  /** Linux counts processor time in steps of 10 ms, so an idle cluster needs longer turns. */
+  /**
+   * The factor by which idle measurements are lengthened, because Linux reports CPU time in 10 ms
+   * ticks.
+   */
   private static final int IDLE_TIMES = 5;
 
   @Mixin private Timing timing = new Timing(3, 2, 90);
@@ -185,7 +195,7 @@ public final class RedisBenchmark extends Benchmark {
     return programs;
   }
 
-  /** A system that has no version is not installed. */
+  /** Also records which systems are installed, namely those that reported a version. */
   @Override
   protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
     StoredRun empty = super.begin(testbed);
@@ -207,7 +217,7 @@ public final class RedisBenchmark extends Benchmark {
     return RedisPage.targets(run);
   }
 
-  /** The servers and loads of one build. */
+  /** The servers and workloads for one Flotilla build. */
   private final class Run {
     private final Testbed testbed;
     private final Turns turns;
@@ -321,7 +331,8 @@ public final class RedisBenchmark extends Benchmark {
           add(RedisRow.SMALL, commands.collection(port, collection, members, false));
           add(RedisRow.LARGE, commands.collection(port, collection, LARGE_TIMES * members, false));
         }
-        case BLOCKED, BLOCKED_CONSUMERS, FAILOVER -> {} // they follow the turns
+        // These parts run after all other measurements.
+        case BLOCKED, BLOCKED_CONSUMERS, FAILOVER -> {}
       }
     }
 
@@ -401,7 +412,7 @@ public final class RedisBenchmark extends Benchmark {
                     RedisRow.STREAM, rival, StreamQueueLoad.prepare(portOf(rival), true, 0)));
           }
         }
-        default -> {} // it has no target against a rival
+        default -> {} // The other parts are not compared with other systems.
       }
     }
 
@@ -430,7 +441,10 @@ public final class RedisBenchmark extends Benchmark {
       return RedisServers.port(servers.address());
     }
 
-    /** The second balancer counts as one of Flotilla's servers, also while it has no load. */
+    /**
+     * Returns the process ids of a system's servers. Additional balancers count as Flotilla's
+     * servers even while they have no load.
+     */
     private List<Long> pids(Subject subject) {
       List<Long> pids = new ArrayList<>(subject == Subject.FLOTILLA ? cluster.pids() : List.of());
       Deployment more = others.get(kindOf(subject));

@@ -3,7 +3,12 @@ package dev.flotilla.bench.redis;
 import dev.flotilla.bench.testbed.RunLog;
 import java.util.List;
 
-/** What {@code --only} chooses from. */
+/**
+ * The parts of {@code bench/run redis} that {@code --only} can select; the package documentation
+ * describes them. {@code _TWO} means through two balancers, and {@code _ALONE} means on a single
+ * connection. {@code WAKING} measures the wake-up latency of BLPOP, {@code AGING} a heavily used
+ * list, and {@code SIZES} collections of two sizes.
+ */
 enum RedisPart {
   SET,
   HTTP_SET,
@@ -36,7 +41,7 @@ enum RedisPart {
     return compareTo(FAILOVER) <= 0;
   }
 
-  /** The loads on Flotilla that its targets are measured against. */
+  /** Returns the other Flotilla workloads with which this part's results are compared. */
   List<RedisPart> baselines() {
     return switch (this) {
       case SET -> List.of(HTTP_SET);

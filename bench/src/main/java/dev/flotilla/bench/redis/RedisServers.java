@@ -21,13 +21,19 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Starts the servers that speak Redis's protocol. The first address of each takes the load. */
+/**
+ * Starts the Redis-compatible servers of the benchmarks. The load is sent to each system's first
+ * address.
+ */
 public final class RedisServers {
   static final Duration LIMIT = Duration.ofMinutes(2);
 
   private RedisServers() {}
 
-  /** A primary and two replicas, which all sync their append-only files before they answer. */
+  /**
+   * A Valkey primary with two replicas, all of which sync their append-only files before they
+   * reply.
+   */
   record Valkey(String program) implements Starter {
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
@@ -63,9 +69,9 @@ public final class RedisServers {
   }
 
   /**
-   * One server that syncs its log before it answers.
+   * A single Kvrocks server that syncs its WAL before it replies.
    *
-   * @param wrapper a command that runs the program; may be empty
+   * @param wrapper a command prefix through which the program is run; may be empty
    */
   public record Kvrocks(String program, List<String> wrapper, List<String> options)
       implements Starter {
@@ -95,7 +101,12 @@ public final class RedisServers {
     }
   }
 
-  /** Another balancer for the cluster in this data directory. */
+  /**
+   * An additional balancer for the Flotilla cluster in the directory {@code data}.
+   *
+   * @param closesStalePort whether to disable the cluster's Redis port for stale reads in this
+   *     balancer
+   */
   record SecondBalancer(
       Kind kind, Path data, Map<String, String> variables, boolean closesStalePort)
       implements Starter {
@@ -124,7 +135,7 @@ public final class RedisServers {
     }
   }
 
-  /** A cluster of {@code flotilla up --processes} that the user has started, and will stop. */
+  /** An existing {@code flotilla up --processes} cluster, which the user starts and stops. */
   record Running(Path data) implements Starter {
     @Override
     public String version(BenchEnvironment environment) {
@@ -167,7 +178,7 @@ public final class RedisServers {
     command.addAll(List.of("--port", "" + port, "--dir", data.toString()));
     command.addAll(options);
     Process server = processes.start("server-" + port, command, Map.of());
-    // Only the server that was started here may get load, not another one on its port.
+    // Check the process id, so that an unrelated server on the same port never receives load.
     awaitReady(
         server,
         program,
@@ -204,7 +215,7 @@ public final class RedisServers {
     }
   }
 
-  /** A field of INFO; empty if there is none. */
+  /** Returns a field of the INFO reply, or an empty string if the field is missing. */
   static String info(int port, String section, String field) throws IOException {
     return ask(port, "INFO", section)
         .lines()

@@ -10,15 +10,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Gives loads their turns. Each turn is stored at once, and a load that fails only ends itself. */
+/**
+ * Warms up and measures the workloads of the Redis benchmark. Each trial (one measured run of one
+ * workload) is stored immediately. A workload that fails is dropped, and the others continue.
+ */
 final class RedisTurns {
   private static final double LEAD_IN_SECONDS = 0.3;
   private static final double WARM_UP_SLICE_SECONDS = 3;
 
-  /** Their servers compile nothing, but their clients do. */
+  /** The warm-up time for Valkey and Kvrocks, where only the client needs JIT compilation. */
   private static final double RIVALS_WARM_UP_SECONDS = 2;
 
-  /** A piece of work that may fail by itself. */
+  /** An action whose failure does not abort the benchmark. */
   interface Step {
     void run() throws IOException, InterruptedException;
   }
@@ -39,7 +42,7 @@ final class RedisTurns {
     loads.add(load);
   }
 
-  /** Returns whether it has succeeded. */
+  /** Runs the step, records any failure, and returns whether the step succeeded. */
   boolean attempt(String name, Step step) throws InterruptedException {
     try {
       step.run();
@@ -61,7 +64,10 @@ final class RedisTurns {
     return RunLog.label(load.row()) + " on " + RunLog.label(load.subject());
   }
 
-  /** In rotation, because a new kind of load makes the JVMs compile shared code again. */
+  /**
+   * Warms up by cycling through the workloads, because each new kind of load makes the JVMs
+   * recompile shared code.
+   */
   void warmUp() throws InterruptedException {
     long ours = loads.stream().filter(load -> load.subject() == Subject.FLOTILLA).count();
     int passes = ours == 0 ? 0 : (int) Math.ceil(timing.warmup / (ours * WARM_UP_SLICE_SECONDS));
@@ -87,7 +93,9 @@ final class RedisTurns {
   }
 
   /**
-   * @param pids those of a subject's servers
+   * Runs all rounds.
+   *
+   * @param pids returns the process ids of a system's servers
    */
   void measure(Function<Subject, List<Long>> pids) throws IOException, InterruptedException {
     turns.rotate(

@@ -15,8 +15,8 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Each connection adds an entry to one stream, takes one as a consumer, and acknowledges that. The
- * rate counts entries.
+ * A queue workload on one Redis stream, in which each connection repeats XADD, XREADGROUP and XACK.
+ * Throughput counts entries.
  *
  * @param waitsForDisks whether {@code WAITAOF 1 1 0} is sent together with each command
  */
@@ -26,11 +26,13 @@ record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
   private static final String JOB = "0".repeat(QueueAging.ELEMENT_BYTES);
 
   /**
-   * @param pending so many entries go to a consumer that never acknowledges them
+   * Creates the stream and its consumer group, and returns the load.
+   *
+   * @param pending the number of entries to deliver to a consumer that never acknowledges them
    */
   static StreamQueueLoad prepare(int port, boolean waitsForDisks, int pending)
       throws IOException, InterruptedException {
-    // The tag keeps streams of all sizes in one group.
+    // The hash tag puts the streams of all sizes in the same Raft group.
     String stream = "{bench}stream-" + pending;
     try (BulkCommands bulk = new BulkCommands(port)) {
       bulk.call("DEL", stream);
@@ -86,7 +88,7 @@ record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
     try (RespConnection connection = new RespConnection(port)) {
       for (long start = System.nanoTime(); start - toNanos < 0; start = System.nanoTime()) {
         call(connection, add(stream));
-        // Each connection has added one more than it has taken, so there is one.
+        // Every connection adds an entry before it reads one, so an entry is always available.
         String id = call(connection, take(stream, consumer, 1)).split(" ", -1)[1];
         if (!call(connection, List.of("XACK", stream, "workers", id)).equals("1")) {
           throw new IOException("the entry " + id + " was not pending");

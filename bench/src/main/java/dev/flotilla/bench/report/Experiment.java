@@ -1,6 +1,15 @@
 package dev.flotilla.bench.report;
 
-/** A load that several subjects get in turns. Stored results hold these names. */
+/**
+ * The experiments of all benchmarks. An experiment applies one workload to several systems or
+ * configurations, and becomes one table of the report, headed by its title. The constants' names
+ * appear in stored results and must not change.
+ *
+ * <p>In the names, {@code STREAM} is the Java client's native gRPC stream, {@code FORMS} are HTTP
+ * form posts, {@code MOVE} is a slot migration, {@code WATCHED} means under monitoring, {@code
+ * SPEED_UP} is the warm-up of a new cluster, and {@code BEYOND} means a data set larger than
+ * memory.
+ */
 public enum Experiment {
   SIZE_WRITES("random writes"),
   SIZE_READS("random reads"),

@@ -23,7 +23,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
-/** Writes the results of {@code bench/run growth} beside their targets. */
+/**
+ * Renders a Markdown table that compares the results of {@code bench/run growth} with their
+ * performance targets. That benchmark covers the cost of moves (slot migrations) and backups,
+ * scaling with the number of groups, light load and warm-up time.
+ */
 public final class GrowthPage {
   private static final ToDoubleFunction<Sample> RATE = Sample::perSecond;
   private static final ToDoubleFunction<Sample> P99 = Sample::p99Millis;
@@ -40,7 +44,9 @@ public final class GrowthPage {
     this.run = run;
   }
 
-  /** A row for each target that was measured; empty if none was. */
+  /**
+   * Returns a table with a row for each target that was measured, or an empty string if none was.
+   */
   public static String targets(StoredRun run) {
     GrowthPage page = new GrowthPage(run);
     page.backgroundWork();
@@ -146,7 +152,10 @@ public final class GrowthPage {
     row(what, turns(ours), Spread.ofRatios(turns(ours), turns(against), figure), target);
   }
 
-  /** A failed request has no latency and costs little, so turns that have any miss the target. */
+  /**
+   * Adds a row. Any failed request counts as missing the target, because failures are cheap and
+   * have no recorded latency, which would flatter the result.
+   */
   private void row(String what, List<Sample> turns, Optional<Spread> result, Target target) {
     if (result.isEmpty()) {
       return;

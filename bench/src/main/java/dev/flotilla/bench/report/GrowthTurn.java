@@ -1,6 +1,11 @@
 package dev.flotilla.bench.report;
 
-/** A kind of turn of {@code bench/run growth}. Stored results hold its title as their variant. */
+/**
+ * The kinds of trial (measured run) in {@code bench/run growth}, which measures warm-up, light
+ * load, scaling, and the cost of moves (slot migrations) and backups. The title is stored as a
+ * sample's {@code variant} label. A {@code BACKUP_BESIDE_} trial is the backup that serves as the
+ * baseline for the speed of a move or an export.
+ */
 public enum GrowthTurn {
   WARM(Experiment.SPEED_UP, "warm"),
   NEW(Experiment.SPEED_UP, "new"),
@@ -22,7 +27,7 @@ public enum GrowthTurn {
   BACKUP_BESIDE_EXPORT(Experiment.EXPORTS, "backup create"),
   EXPORT(Experiment.EXPORTS, "export");
 
-  // The heads of further columns that targets are computed from.
+  // The column headings of the additional metrics that are compared with performance targets.
   public static final String TO_FULL_SPEED = "s until 0.9 of the warm rate";
   public static final String GAVE_UP = "gave up before that";
   public static final String DEVICE_BYTES = "written by the device, bytes";
@@ -44,7 +49,10 @@ public enum GrowthTurn {
     this.title = title;
   }
 
-  /** The variant of a turn of {@link Experiment#SCALING}. */
+  /**
+   * Returns the variant label of an {@link Experiment#SCALING} trial with the given number of
+   * groups under load.
+   */
   public static String loadedGroups(int count) {
     return count == 1 ? "one group under load" : count + " groups under load";
   }

@@ -9,13 +9,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
-/** Writes the results of {@code bench/large/run}. */
+/**
+ * Renders the results of {@code bench/run large}, which measures one group at two data sizes, as
+ * Markdown.
+ */
 public final class LargePage {
   private static final double MIB = 1 << 20;
 
   private LargePage() {}
 
-  /** One run's conditions, figures and verdict. */
+  /** Returns a section with one run's setup, measurements and verdict. */
   public static String section(LargeResult result) {
     Setup setup = result.setup();
     MarkdownText text = new MarkdownText();
@@ -52,7 +55,9 @@ public final class LargePage {
     return text.toString();
   }
 
-  /** The bytes that one replica writes for each byte of keys and values. */
+  /**
+   * Returns the write amplification: the bytes that one replica writes per byte of keys and values.
+   */
   private static double amplification(Setup setup, Step step) {
     return step.writtenBytes()
         / (setup.dataBytes() * (double) step.keys() / setup.keys())

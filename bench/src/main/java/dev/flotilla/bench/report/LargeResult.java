@@ -6,15 +6,19 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * One run of {@code bench/large/run}.
+ * The result of {@code bench/run large}, which measures one group first with a tenth of the keys
+ * and then with all of them.
  *
- * @param failure why the run ended early; empty if it did not
+ * @param failure the reason why the run ended early, or empty if it completed
  */
 public record LargeResult(Setup setup, List<Step> steps, String failure) {
-  /** The second size is this many times the first. */
+  /** The ratio of the second data size to the first. */
   static final int GROWTH = 10;
 
-  /** What is done at each size, in order. */
+  /**
+   * The phases that run at each data size, in order. {@code COPY} replicates the data to a new
+   * member.
+   */
   public enum Phase {
     LOAD,
     RESTART,
@@ -28,7 +32,10 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
   }
 
   /**
-   * @param dataBytes of all keys and values, once
+   * The parameters of a run.
+   *
+   * @param dataBytes the total size of all keys and values, without replication
+   * @param hardCap whether a cgroup enforced the memory limit
    */
   public record Setup(
       String commit,
@@ -42,10 +49,11 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
       boolean hardCap) {}
 
   /**
-   * One phase at one size.
+   * The measurements of one phase at one data size.
    *
-   * @param cpuSeconds of all nodes and the balancer, like the written bytes
-   * @param nodePeakBytes the highest resident memory that any node has had so far
+   * @param cpuSeconds the total CPU time of all nodes and the balancer
+   * @param writtenBytes the total disk writes of all nodes and the balancer
+   * @param nodePeakBytes the peak resident memory of any node so far
    */
   public record Step(
       Phase phase,
@@ -60,7 +68,10 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
     return find(phase, setup.keys / GROWTH);
   }
 
-  /** The full size's load went on from the tenth, which therefore counts towards it. */
+  /**
+   * Returns a phase's measurements at the full size. The full load continues from the first tenth,
+   * so the two load steps are summed.
+   */
   Optional<Step> atFullSize(Phase phase) {
     Optional<Step> step = find(phase, setup.keys);
     if (phase != Phase.LOAD) {
@@ -84,8 +95,9 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
   }
 
   /**
-   * What does not hold. Growth is judged by processor time, which other work on the machine changes
-   * far less than it changes the elapsed time.
+   * Returns the violated expectations: the run must complete, stay within its memory, and scale at
+   * most linearly. Scaling is judged by CPU time, which other activity on the machine affects far
+   * less than elapsed time.
    */
   public List<String> violations() {
     List<String> found = new ArrayList<>();

@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
-/** Builds a page out of paragraphs and tables. */
+/** Builds a Markdown document from paragraphs and tables. */
 public final class MarkdownText {
   private static final int WIDTH = 120;
 
@@ -27,7 +27,8 @@ public final class MarkdownText {
   /**
    * Begins a table.
    *
-   * @param labels how many of the first columns hold text; the others hold figures
+   * @param labels the number of leading text columns; the remaining columns are numeric and
+   *     right-aligned
    */
   public void table(int labels, String... heads) {
     separate();
@@ -49,7 +50,9 @@ public final class MarkdownText {
     return String.format(Locale.ROOT, format, arguments);
   }
 
-  /** A figure with about three digits that matter: 0.72, 3.14, 31.4, 314, 31,416. */
+  /**
+   * Formats a number with at least about three significant digits: 0.72, 3.14, 31.4, 314, 31,416.
+   */
   public static String figure(double value) {
     return format(value < 9.995 ? "%.2f" : value < 99.95 ? "%.1f" : "%,.0f", value);
   }

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
-/** Writes the figures of the Redis port beside their targets. */
+/**
+ * Renders Markdown tables that compare the results of {@code bench/run redis} with their
+ * performance targets.
+ */
 public final class RedisPage {
   private static final boolean AT_LEAST = true;
   private static final boolean AT_MOST = false;
@@ -142,7 +145,10 @@ public final class RedisPage {
     ratio(title, row, turns(against, FLOTILLA), figure, AT_MOST, limit);
   }
 
-  /** Failures make the other side slower, so then the ratio proves nothing. */
+  /**
+   * Adds a row for a ratio. The verdict is unknown if the baseline had failed requests, because
+   * failures make the baseline look slower.
+   */
   private void ratio(
       String title,
       RedisRow row,

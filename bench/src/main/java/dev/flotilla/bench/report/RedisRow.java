@@ -1,6 +1,9 @@
 package dev.flotilla.bench.report;
 
-/** A load of {@code bench/run redis}. Stored results hold its title as their variant. */
+/**
+ * The workloads of {@code bench/run redis}, each of which is one row of the report. The title
+ * describes the workload, and is stored as a sample's {@code variant} label.
+ */
 public enum RedisRow {
   SET(Experiment.REDIS_WRITES, "SET"),
   HTTP_SET(Experiment.REDIS_WRITES, "form posts"),
@@ -35,7 +38,7 @@ public enum RedisRow {
   KILL(Experiment.REDIS_FAILOVER, "the leader is killed"),
   STALL(Experiment.REDIS_FAILOVER, "the followers stall and the leader is killed");
 
-  // The heads of further columns that targets are computed from.
+  // The column headings of the additional metrics that are compared with performance targets.
   public static final String AFTER_REPLY = "p50 from the push's reply, ms";
   public static final String KEPT = "% of the pushed bytes kept";
   public static final String WITH_WORKERS = "% of a core with them";

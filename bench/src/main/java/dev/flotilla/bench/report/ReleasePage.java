@@ -9,7 +9,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Writes the results of {@code bench/run release}: their page, and the README's table. */
+/**
+ * Renders the results of {@code bench/run release} as Markdown, for the documentation's benchmark
+ * page and for the README's summary table.
+ */
 record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private static final String NO_RESULTS =
       "No results are stored. `bench/run release` measures them and writes them here.";
@@ -61,7 +64,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     text.paragraph(
         "The command was `bench/run %s`, at `%s`.%s",
         String.join(" ", part.arguments()), run.conditions().commit(), rivals(run));
-    // A failover has no rate, so it gets a sentence instead of a table.
+    // A failover has no throughput, so it is reported in a sentence instead of a table.
     TurnsPage.briefTables(text, run.with(Experiment.FAILOVER, List.of()));
     failover(text, run);
   }
@@ -102,7 +105,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     return text.toString();
   }
 
-  /** A part that was repeated later must not pass for one of the same run. */
+  /**
+   * Joins the distinct values of a property across all parts, so that the text reveals if a part
+   * was measured later or under different conditions.
+   */
   private String ofAllParts(Function<StoredRun.Conditions, String> fact) {
     return runs.values().stream()
         .map(run -> fact.apply(run.conditions()))

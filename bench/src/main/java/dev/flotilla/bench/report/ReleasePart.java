@@ -3,7 +3,9 @@ package dev.flotilla.bench.report;
 import java.util.List;
 import java.util.Locale;
 
-/** One of the benchmarks that {@code bench/run release} runs in a row. */
+/**
+ * The benchmarks that {@code bench/run release} runs in sequence to produce the published results.
+ */
 public enum ReleasePart {
   CLIENTS("HTTP, etcd's clients and failover", "--only http,grpc,failover --rounds 5", "targets"),
   REDIS(
@@ -26,7 +28,9 @@ public enum ReleasePart {
   final String heading;
   private final String arguments;
 
-  /** Where that command leaves its results, below {@code bench/target/results}. */
+  /**
+   * The directory, under {@code bench/target/results}, to which the benchmark writes its results.
+   */
   public final String folder;
 
   ReleasePart(String heading, String arguments, String folder) {
@@ -35,12 +39,15 @@ public enum ReleasePart {
     this.folder = folder;
   }
 
-  /** The others run only if they are named, because the README quotes nothing of them. */
+  /**
+   * Returns whether this benchmark runs without being named explicitly, which is the case if the
+   * README quotes its results.
+   */
   public boolean isDefault() {
     return this != GROWTH;
   }
 
-  /** Of {@code bench/run}. */
+  /** Returns the arguments to pass to {@code bench/run}. */
   public List<String> arguments() {
     return List.of(arguments.split(" ", -1));
   }

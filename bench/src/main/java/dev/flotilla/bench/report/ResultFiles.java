@@ -13,10 +13,10 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The stored results in {@code docs/internals/benchmarks}, and the pages that show them. Only the
- * text between a page's two markers is generated.
+ * Reads and writes the benchmark results in {@code docs/internals/benchmarks}, and updates the
+ * Markdown pages that show them. Only the text between a page's two markers is generated.
  *
- * @param root of the repository, or of a copy of its pages
+ * @param root the root of the repository, or of a copy of its pages
  */
 public record ResultFiles(Path root) {
   static final String BEGIN = "<!-- written by bench/run -->\n";
@@ -30,7 +30,9 @@ public record ResultFiles(Path root) {
   private static final JsonMapper JSON =
       JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
 
-  /** Copies the pages to another root, so that a trial leaves the manual alone. */
+  /**
+   * Copies the pages to another root, so that a test run does not modify the real documentation.
+   */
   public ResultFiles copyTo(Path other) throws IOException {
     Files.createDirectories(other.resolve(FOLDER));
     for (String page : List.of(README, PAGE)) {
@@ -43,7 +45,10 @@ public record ResultFiles(Path root) {
     return root.resolve(PAGE);
   }
 
-  /** The first line of the file has the conditions, and each further one a sample. */
+  /**
+   * Reads a JSON Lines file whose first line describes the run's environment and whose other lines
+   * are samples.
+   */
   public static StoredRun read(Path file) throws IOException {
     List<String> lines = Files.readAllLines(file);
     StoredRun.Conditions conditions =
@@ -69,14 +74,14 @@ public record ResultFiles(Path root) {
     Files.deleteIfExists(fileOf(part));
   }
 
-  /** Writes all pages from the stored results. */
+  /** Regenerates all pages from the stored results. */
   public void render() throws IOException {
     for (Map.Entry<Path, String> page : rendered().entrySet()) {
       replace(page.getKey(), page.getValue());
     }
   }
 
-  /** What each page should hold. */
+  /** Returns the expected content of each page. */
   Map<Path, String> rendered() throws IOException {
 
     ReleasePage release = new ReleasePage(readRelease());
@@ -117,7 +122,7 @@ public record ResultFiles(Path root) {
     }
   }
 
-  /** An interrupted run leaves either the old file or the new one. */
+  /** Replaces a file's content atomically. */
   private static void replace(Path file, String text) throws IOException {
     Path next = Files.writeString(file.resolveSibling(file.getFileName() + ".next"), text);
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);

@@ -5,16 +5,19 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * One turn of one subject.
+ * The stored result of one trial (a measured run of one system).
  *
- * @param round from 1
- * @param perSecond operations that succeeded
- * @param p50Millis 0 if the load generator does not tell, like the 99th percentile
- * @param cpuMicros processor time of the subject's servers, for each operation
- * @param writtenBytes what they wrote to the disk, for each operation
- * @param idleCores what the servers of the waiting subjects used meanwhile
- * @param variant what tells several entrants of one subject apart; may be empty
- * @param details further figures, by the heads of their columns
+ * @param subject the system or usage pattern that was measured
+ * @param round the repetition to which the trial belongs, starting at 1
+ * @param perSecond the successful operations per second
+ * @param p50Millis the median latency; like {@code p99Millis}, 0 if the load generator does not
+ *     report it
+ * @param cpuMicros the servers' CPU time per operation
+ * @param writtenBytes the servers' disk writes per operation
+ * @param idleCores the average number of cores used by the other systems, which should have been
+ *     idle
+ * @param variant a label that distinguishes configurations of the same subject; may be empty
+ * @param details additional metrics, by column heading
  */
 public record Sample(
     Experiment experiment,
@@ -32,25 +35,26 @@ public record Sample(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Double> details) {
   private static final double MAX_IDLE_CORES = 0.5;
 
-  /** A stored sample leaves out what is empty. */
+  /** Defaults the optional components, which the JSON form omits if they are empty. */
   public Sample {
     variant = Objects.requireNonNullElse(variant, "");
     details = Objects.requireNonNullElse(details, Map.of());
   }
 
-  /** The name of its row in a table. */
+  /** Returns the label of this sample's row in a report. */
   public String entrant() {
     return subject.title() + (variant.isEmpty() ? "" : ", " + variant);
   }
 
-  /** 0 if it was not measured. */
+  /** Returns an additional metric, or 0 if it was not measured. */
   public double detail(String name) {
     return details.getOrDefault(name, 0.0);
   }
 
   /**
-   * Whether the waiting servers took so much, as for a compaction, that the turn says nothing. A
-   * turn with failures always counts, and so does a failover, whose servers are all "waiting".
+   * Returns whether the trial should be discarded because other systems used too much CPU, as
+   * during a compaction. A trial with failures is never discarded. Nor is a failover trial, in
+   * which the measured servers are themselves counted in {@code idleCores}.
    */
   public boolean wasDisturbed() {
     return idleCores > MAX_IDLE_CORES && failures == 0 && experiment != Experiment.FAILOVER;

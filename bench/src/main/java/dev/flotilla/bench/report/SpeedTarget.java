@@ -13,7 +13,13 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Optional;
 
-/** The ratio that one subject should reach against another. */
+/**
+ * A performance target: the ratio that one subject (a system or usage pattern) should reach
+ * relative to another.
+ *
+ * @param against the baseline subject
+ * @param limit the minimum ratio of throughputs, or the maximum ratio of latencies
+ */
 record SpeedTarget(
     String title, Experiment experiment, Subject subject, Subject against, double limit) {
 
@@ -152,7 +158,10 @@ record SpeedTarget(
     }
   }
 
-  /** An open loop sets the rate, and a single client's rate only mirrors its latency. */
+  /**
+   * Returns whether the target compares latency. Throughput is uninformative if an open loop fixes
+   * it, or if there is only one client.
+   */
   private boolean isLatency() {
     return experiment == Experiment.OPEN_LOOP || experiment == Experiment.TXN_LATENCY;
   }
@@ -174,7 +183,10 @@ record SpeedTarget(
         + BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString();
   }
 
-  /** A failed request has no latency and costs little, so a subject that has any misses. */
+  /**
+   * Returns whether the target was met, as text. Any failed request counts as a miss, because
+   * failures are cheap and have no recorded latency, which would flatter the result.
+   */
   String verdict(StoredRun run) {
     Optional<Spread> result = result(run);
     if (result.isEmpty()) {

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 
-/** A figure over all rounds. */
+/** The median, minimum and maximum of a metric over the rounds (repetitions) of a benchmark. */
 public record Spread(double median, double lowest, double highest) {
 
-  /** Empty without values. */
+  /** Returns the spread of the values, or empty if there are none. */
   static Optional<Spread> of(DoubleStream values) {
     double[] sorted = values.sorted().toArray();
     int count = sorted.length;
@@ -20,14 +20,15 @@ public record Spread(double median, double lowest, double highest) {
                 (sorted[(count - 1) / 2] + sorted[count / 2]) / 2, sorted[0], sorted[count - 1]));
   }
 
-  /** Of at least one turn. */
+  /** Returns the spread of a metric over a non-empty list of samples. */
   public static Spread of(List<Sample> turns, ToDoubleFunction<Sample> figure) {
     return of(turns.stream().mapToDouble(figure)).orElseThrow();
   }
 
   /**
-   * The machine's speed drifts, so each turn is divided by the other's turn of the same round, or
-   * of the nearest round that counts.
+   * Returns the spread of the ratios between the samples and a baseline. Because the machine's
+   * speed drifts, each sample is divided by the baseline's sample from the same round, or else from
+   * the nearest round that has a valid sample.
    */
   public static Optional<Spread> ofRatios(
       List<Sample> turns, List<Sample> against, ToDoubleFunction<Sample> figure) {
@@ -42,7 +43,10 @@ public record Spread(double median, double lowest, double highest) {
                         theirs -> figure.applyAsDouble(ours) / figure.applyAsDouble(theirs))));
   }
 
-  /** As {@link #ofRatios}, but its middle is what a reader gets who divides the two medians. */
+  /**
+   * Returns the same range as {@link #ofRatios}, but with the ratio of the two medians as the
+   * middle value, so that it agrees with the medians shown in a report.
+   */
   static Optional<Spread> ofMedians(
       List<Sample> turns, List<Sample> against, ToDoubleFunction<Sample> figure) {
     return ofRatios(turns, against, figure)

@@ -9,15 +9,20 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The results of a benchmark, all from one commit. */
+/**
+ * The results of a benchmark run, all from one commit. Each sample is one measured run of one
+ * system.
+ */
 public record StoredRun(Conditions conditions, List<Sample> samples) {
-  /** Before the first run. */
+  /** The placeholder for a benchmark that has never run. */
   static final StoredRun NONE =
       new StoredRun(new Conditions("", "", "", "", "", Map.of()), List.of());
 
   /**
-   * @param memory the setting of Flotilla's processes
-   * @param versions of the other programs, by their names
+   * The environment in which the benchmark ran.
+   *
+   * @param memory the {@code memory} setting of Flotilla's processes
+   * @param versions the versions of the compared systems, by name
    */
   public record Conditions(
       String commit,
@@ -27,7 +32,7 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
       String memory,
       Map<String, String> versions) {}
 
-  /** These results with all rounds of one experiment replaced. */
+  /** Returns a copy in which all samples of one experiment are replaced. */
   public StoredRun with(Experiment experiment, List<Sample> measured) {
     return new StoredRun(
         conditions,
@@ -38,12 +43,12 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
             .toList());
   }
 
-  /** These results with more turns. */
+  /** Returns a copy with additional samples. */
   public StoredRun plus(List<Sample> measured) {
     return new StoredRun(conditions, Stream.concat(samples.stream(), measured.stream()).toList());
   }
 
-  /** The turns that count. */
+  /** Returns the matching samples, except those disturbed by other systems' CPU usage. */
   Stream<Sample> samples(Experiment experiment, Subject subject) {
     return samples.stream()
         .filter(sample -> sample.experiment() == experiment && sample.subject() == subject)
@@ -60,7 +65,10 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
         samples(experiment, subject).toList(), samples(experiment, against).toList(), figure);
   }
 
-  /** The turns that count, by their entrants, in the order of the first round. */
+  /**
+   * Returns an experiment's undisturbed samples, grouped by row label in the order of the first
+   * round.
+   */
   Map<String, List<Sample>> byEntrant(Experiment experiment) {
     return samples.stream()
         .filter(sample -> sample.experiment() == experiment && !sample.wasDisturbed())

@@ -1,6 +1,9 @@
 package dev.flotilla.bench.report;
 
-/** What an experiment compares: a system, or a way to use one. Stored results hold these names. */
+/**
+ * The alternatives that a benchmark experiment compares: systems, or ways of using Flotilla. The
+ * constants' names appear in stored results and must not change.
+ */
 public enum Subject {
   FLOTILLA("Flotilla"),
   ETCD("etcd"),

@@ -1,6 +1,9 @@
 package dev.flotilla.bench.report;
 
-/** Says which targets the results of {@code bench/run} without a subcommand meet. */
+/**
+ * Renders a Markdown table that compares the results of the default {@code bench/run} benchmark
+ * with their performance targets.
+ */
 public final class TargetsPage {
   private TargetsPage() {}
 

@@ -2,7 +2,10 @@ package dev.flotilla.bench.report;
 
 import java.util.TreeMap;
 
-/** Writes the ratios of transactions beside their targets. */
+/**
+ * Renders a Markdown table that compares the results of {@code bench/run transactions} with their
+ * performance targets.
+ */
 public final class TransactionsPage {
   private TransactionsPage() {}
 

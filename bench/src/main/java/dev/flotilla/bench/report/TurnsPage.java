@@ -13,9 +13,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Writes the turns of any benchmark as tables, and compares those of two builds. */
+/**
+ * Renders the samples of any benchmark as Markdown tables, and compares the samples of two builds.
+ * A sample is the result of one measured run of one system, which the output calls a "turn".
+ */
 public final class TurnsPage {
-  /** Of the columns that {@link #figures} fills. */
+  /** The headings of the standard columns, which {@link #figures} fills. */
   private static final List<String> HEADS =
       List.of(
           "turns",
@@ -29,7 +32,10 @@ public final class TurnsPage {
 
   private static final String RATIO = "rate against the first row";
 
-  /** They help to judge a run, but a reader of the manual does not compare them. */
+  /**
+   * The columns that help to judge a run's quality, but are omitted from the published
+   * documentation.
+   */
   private static final Set<String> RAW_ONLY =
       Set.of(
           "turns",
@@ -43,7 +49,9 @@ public final class TurnsPage {
 
   private TurnsPage() {}
 
-  /** A table for each experiment, with a row for each of its entrants. */
+  /**
+   * Returns a report with a table for each experiment and a row for each measured configuration.
+   */
   public static String section(StoredRun run) {
     StoredRun.Conditions conditions = run.conditions();
     MarkdownText text = new MarkdownText();
@@ -55,7 +63,7 @@ public final class TurnsPage {
     return text.toString();
   }
 
-  /** For the manual, whose tables have only the columns that a reader compares. */
+  /** Appends the tables for the published documentation, without diagnostic or empty columns. */
   static void briefTables(MarkdownText text, StoredRun run) {
     tables(text, run, TurnsPage::withoutDullColumns);
   }
@@ -77,7 +85,7 @@ public final class TurnsPage {
     }
   }
 
-  /** The heads, and then a row for each entrant. */
+  /** Returns the heading row, followed by a row for each measured configuration. */
   private static List<List<String>> table(Experiment experiment, Map<String, List<Sample>> rows) {
     List<String> details = details(rows);
     List<String> heads = new ArrayList<>(HEADS);
@@ -104,7 +112,10 @@ public final class TurnsPage {
     return table.stream().map(row -> kept.stream().map(row::get).toList()).toList();
   }
 
-  /** An experiment's own detail stays even if it is empty: that no write was lost is a result. */
+  /**
+   * Returns whether a brief table omits the column. An experiment-specific column is kept even if
+   * it is all zeros, because zero lost writes, for example, is a result.
+   */
   private static boolean isDull(List<String> column) {
     String head = column.getFirst();
     boolean isEmpty =
@@ -112,7 +123,10 @@ public final class TurnsPage {
     return RAW_ONLY.contains(head) || (isEmpty && HEADS.contains(head));
   }
 
-  /** Each figure of one build, divided by that of the other. */
+  /**
+   * Returns tables in which each metric of one build is divided by the same metric of another
+   * build.
+   */
   public static String comparison(StoredRun ours, StoredRun theirs) {
     MarkdownText text = new MarkdownText();
     text.paragraph(
@@ -143,7 +157,7 @@ public final class TurnsPage {
     return text.toString();
   }
 
-  /** Of one entrant. */
+  /** Returns the standard cells of one row. */
   private static List<String> figures(List<Sample> turns) {
     Spread p99 = Spread.of(turns, Sample::p99Millis);
     boolean hasUsage = Spread.of(turns, Sample::cpuMicros).highest() > 0;
@@ -171,7 +185,10 @@ public final class TurnsPage {
         .toList();
   }
 
-  /** A detail that is its experiment's result has its spread. */
+  /**
+   * Formats an experiment-specific metric as its median, with the range if the metric is the
+   * experiment's main result.
+   */
   private static String detail(List<Sample> turns, String name) {
     ToDoubleFunction<Sample> figure = sample -> sample.detail(name);
     Spread spread = Spread.of(turns, figure);

@@ -1,6 +1,6 @@
 /**
- * The stored results of {@code bench/run}, and the pages that are written from them. Nothing here
- * measures.
+ * Benchmark reporting: the stored results of {@code bench/run}, and the Markdown reports that are
+ * generated from them. This package takes no measurements.
  */
 @NullMarked
 package dev.flotilla.bench.report;

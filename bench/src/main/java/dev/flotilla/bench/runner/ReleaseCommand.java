@@ -14,7 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Runs the benchmarks that the README quotes, and keeps their results in the manual. */
+/**
+ * The {@code bench/run release} command, which runs the benchmarks that the README quotes and
+ * writes their results into the documentation.
+ */
 @Command(
     name = "release",
     sortOptions = false,
@@ -56,7 +59,10 @@ final class ReleaseCommand implements Callable<Integer> {
     this.runner = runner;
   }
 
-  /** Each part gets a script of its own, which builds what it needs and ends what it starts. */
+  /**
+   * Returns a runner that invokes the {@code bench/run} script separately for each benchmark, so
+   * that the script builds what that benchmark needs and cleans up its processes.
+   */
   static Runner script(Path root) {
     return arguments -> {
       ProcessBuilder command = new ProcessBuilder(root.resolve("bench/run").toString()).inheritIO();
@@ -81,7 +87,7 @@ final class ReleaseCommand implements Callable<Integer> {
     List<String> failed = new ArrayList<>();
     for (ReleasePart part : only.isEmpty() ? List.of(ReleasePart.values()) : only) {
       if (only.isEmpty() && !part.isDefault()) {
-        manual.delete(part); // its figures are those of an earlier commit
+        manual.delete(part); // The stored results would be from an earlier commit.
         manual.render();
         continue;
       }

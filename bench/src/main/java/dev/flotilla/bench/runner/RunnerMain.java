@@ -20,7 +20,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.ParameterException;
 
-/** The program that {@code bench/run} starts after the build. */
+/** The main class that the {@code bench/run} script starts after building the project. */
 public final class RunnerMain {
   private static final int WORKSPACE_ARGUMENTS = 4;
   private static final int USAGE_WIDTH = 104;
@@ -28,7 +28,8 @@ public final class RunnerMain {
   private RunnerMain() {}
 
   /**
-   * The first arguments are the members of a {@link BenchWorkspace}, and the others are the user's.
+   * Runs a benchmark. The script passes the components of a {@link BenchWorkspace} first, followed
+   * by the user's arguments.
    */
   public static void main(String[] arguments) {
     BenchWorkspace workspace =
@@ -65,7 +66,10 @@ public final class RunnerMain {
         });
   }
 
-  /** An option before a subcommand would be one of the targets, and have no effect. */
+  /**
+   * Runs the selected command. Options before a subcommand are rejected, because they would apply
+   * to the top-level command and be silently ignored.
+   */
   private static int execute(CommandLine.ParseResult parsed) {
     if (parsed.hasSubcommand() && !parsed.matchedOptions().isEmpty()) {
       throw new ParameterException(

@@ -1,4 +1,6 @@
-/** The program behind {@code bench/run}, which lists all benchmarks. */
+/**
+ * The command-line entry point of {@code bench/run}, which registers all benchmarks as subcommands.
+ */
 @NullMarked
 package dev.flotilla.bench.runner;
 

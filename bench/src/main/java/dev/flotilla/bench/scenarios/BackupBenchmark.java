@@ -24,7 +24,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of a {@link BackupRun}, and the verdicts on its targets. */
+/**
+ * The {@code bench/run backup} command, which configures a {@link BackupRun} and compares the
+ * results with their performance targets.
+ */
 @Command(
     name = "backup",
     description = {
@@ -91,7 +94,7 @@ public final class BackupBenchmark extends Benchmark {
                       clients)
                   .run();
           if (save != null && testbed.environment.checkout().equals(workspace.root())) {
-            // Unlike Files.move, it can move a folder to another disk.
+            // Unlike Files.move, mv can move a directory to another file system.
             commands.run(
                 "mv",
                 List.of("mv", "-T", backups.toString(), save.toAbsolutePath().toString()),
@@ -106,7 +109,7 @@ public final class BackupBenchmark extends Benchmark {
     Map<String, List<Sample>> turns =
         run.samples().stream().collect(Collectors.groupingBy(Sample::variant));
     if (!turns.containsKey(BackupRun.RESTORE)) {
-      return ""; // it has ended early
+      return ""; // The run ended early.
     }
     Function<String, List<Sample>> all = variant -> turns.getOrDefault(variant, List.of());
     Sample first = all.apply(BackupRun.FIRST).getFirst();

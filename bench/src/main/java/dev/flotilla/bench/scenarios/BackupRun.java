@@ -36,10 +36,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Imports, exports and backs up one cluster, writes to it with and without {@code backup run}, and
- * restores it.
+ * One run of the backup benchmark. The run times an import, an export and two backups of a cluster,
+ * measures writes with and without continuous log archiving ({@code backup run}), and times a
+ * restore.
  *
- * @param commands their directory has the files and the backups, and outlives the cluster
+ * @param turns runs the measurements and stores the results
+ * @param commands runs the CLI commands. Its directory holds the data files and backups, and
+ *     outlives the cluster
  */
 record BackupRun(
     Testbed testbed,
@@ -50,10 +53,10 @@ record BackupRun(
     BulkKeys values,
     int groups,
     int clients) {
-  /** Every so many keys, one is changed between the two backups. */
+  /** One in this many keys is changed between the two backups. */
   static final int CHANGED_STEP = 100;
 
-  // The variants of its samples.
+  // The variant labels of the samples.
   static final String UP = "up";
   static final String IMPORT = "import";
   static final String EXPORT = "export";
@@ -63,7 +66,7 @@ record BackupRun(
   static final String WITHOUT = "without backup run";
   static final String WITH = "with backup run";
 
-  // Their details.
+  // The column headings of the samples' additional metrics.
   static final String PEAK = "command's peak memory, MiB";
   static final String SENT = "sent, MiB";
   static final String LAG = "greatest lag, s";
@@ -75,10 +78,13 @@ record BackupRun(
   private static final Duration SLOW_PERIOD = Duration.ofMillis(250);
   private static final Duration COMMAND_LIMIT = Duration.ofHours(2);
 
-  /** The name of a segment ends with the time of its newest cut. */
+  /**
+   * Matches the name of an archived log segment, which ends with the timestamp of the segment's
+   * newest consistent cut (a restorable point across all groups).
+   */
   private static final Pattern SEGMENT = Pattern.compile(".*-.*-.*-(\\d+)");
 
-  /** Returns the folder with the two backups. */
+  /** Runs the benchmark and returns the directory with the two backups. */
   Path run() throws IOException, InterruptedException {
     Path all = linesForImport("all.jsonl", 1, 0);
     Path changed = linesForImport("changed.jsonl", CHANGED_STEP, keys);
@@ -113,7 +119,9 @@ record BackupRun(
   }
 
   /**
-   * @param shift of the values' numbers from those of the keys
+   * Writes an import file with every {@code step}-th key.
+   *
+   * @param shift the offset that is added to a key's number to generate its value
    */
   private Path linesForImport(String name, int step, int shift) throws IOException {
     try (Writer lines = Files.newBufferedWriter(file(name))) {
@@ -124,7 +132,9 @@ record BackupRun(
     return file(name);
   }
 
-  /** Measures a start, and the memory of the restore that the supervisor may run during it. */
+  /**
+   * Starts a cluster, and measures the startup time and the peak memory of any restore subprocess.
+   */
   private Deployment start(Experiment experiment, String variant, int operations, String... options)
       throws IOException, InterruptedException {
     Reading.Generator up =
@@ -165,7 +175,10 @@ record BackupRun(
     return reading.with(SENT, sent.asLong() / MIB);
   }
 
-  /** Runs a command that handles all keys to its end. */
+  /**
+   * Runs a CLI command to completion, and measures its peak memory and its rate, assuming that it
+   * processes all keys.
+   */
   private Reading command(Deployment cluster, Path output, String... arguments)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
@@ -204,14 +217,17 @@ record BackupRun(
     turns.add(List.of(turns.take(Experiment.ARCHIVING, round, timing.wholeSeconds(), entrant)));
   }
 
-  /** The turn begins when the service has completed its first backup. */
+  /**
+   * Measures the load while the backup service archives the log, starting after the service's first
+   * backup.
+   */
   private void takeWhileArchiving(Deployment cluster, int round, Reading.Generator load)
       throws IOException, InterruptedException {
     ArchiveProcess service = ArchiveProcess.start(testbed, cluster);
     Path target = service.target();
     Reading.Generator watched =
         seconds -> {
-          // An archive without any segment has lagged since the load began.
+          // Until the archive has a segment, its lag is counted from the start of the load.
           long startMillis = System.currentTimeMillis();
           try (Gauge lag =
               new Gauge(
@@ -226,7 +242,7 @@ record BackupRun(
     service.stop();
   }
 
-  /** All that was written before this time, in milliseconds since 1970, is in the archive. */
+  /** Returns the time, in epoch milliseconds, up to which all writes are archived. */
   private static OptionalLong newestCut(Path target) {
     return children(target.toFile())
         .flatMap(generation -> children(new File(generation, "log")))
@@ -237,12 +253,15 @@ record BackupRun(
         .max();
   }
 
-  /** Unlike a walk, it does not fail when the service renames a file meanwhile. */
+  /**
+   * Lists a directory. Unlike {@code Files.walk}, this tolerates concurrent renames by the backup
+   * service.
+   */
   private static Stream<File> children(File folder) {
     return Stream.ofNullable(folder.listFiles()).flatMap(Arrays::stream);
   }
 
-  /** Reads a figure again and again, and keeps the highest. */
+  /** Samples a value periodically and keeps the maximum. */
   private static final class Gauge implements AutoCloseable {
     private final AtomicLong highest = new AtomicLong();
     private final Repeated readings;

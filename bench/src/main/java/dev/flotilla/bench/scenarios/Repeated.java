@@ -7,10 +7,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Does something in the background, with pauses, until it is closed. */
+/** Runs a task repeatedly on a background thread, with a fixed delay, until closed. */
 final class Repeated implements AutoCloseable {
 
-  /** Its first failure ends the repetition, and is thrown by {@link Repeated#close}. */
+  /**
+   * The task to repeat. The first failure stops the repetition, and is rethrown by {@link
+   * Repeated#close}.
+   */
   interface Task {
     void run() throws IOException, InterruptedException;
   }
@@ -18,7 +21,7 @@ final class Repeated implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final FutureTask<Boolean> loop;
 
-  /** Begins with the task. */
+  /** Starts the first execution immediately. */
   Repeated(Duration pause, Task task) {
     loop =
         new FutureTask<>(() -> {
@@ -30,7 +33,7 @@ final class Repeated implements AutoCloseable {
     Thread.ofVirtual().start(loop);
   }
 
-  /** Waits for a task that has begun. */
+  /** Stops the repetition, and waits for a running execution to finish. */
   @Override
   public void close() throws IOException {
     closed.countDown();

@@ -23,7 +23,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
-/** A control group for each node lets the cores of one machine stand in for many machines. */
+/**
+ * The {@code bench/run scale} command, which measures how write throughput scales with the number
+ * of groups. A cgroup limits each node to a small share of a core, so that one machine can simulate
+ * many.
+ */
 @Command(
     name = "scale",
     description = {
@@ -33,7 +37,10 @@ import tools.jackson.databind.JsonNode;
 public final class ScaleBenchmark extends Benchmark {
   private static final int BAD_CONFIGURATION = 78;
 
-  /** The kernel allows no quota below a millisecond. */
+  /**
+   * The minimum CPU share in percent. A lower share would need a quota below the kernel's minimum
+   * of 1 ms.
+   */
   private static final int MIN_SHARE = 5;
 
   @Mixin private Timing timing = new Timing(3, 20, 45);
@@ -84,7 +91,7 @@ public final class ScaleBenchmark extends Benchmark {
     Deployment cluster = testbed.up("--groups=" + count);
     TurnClient client = testbed.writer(cluster, Scale.VALUE_BYTES);
     Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients * count);
-    // All nodes share the cores that one group has for itself.
+    // The warm-up grows with the number of groups, because all nodes share the same cores.
     client.run(writes, timing.warmup * count, 1);
     for (JsonNode node : cluster.clusterFile().path("nodes")) {
       testbed.limits.limitProcessor(share, node.required("pid").asLong());

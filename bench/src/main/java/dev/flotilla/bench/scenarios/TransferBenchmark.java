@@ -27,7 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A steady rate of form posts, with and without transfers of leadership. */
+/**
+ * The {@code bench/run transfer} command, which measures the latency of HTTP writes at a fixed
+ * rate, with and without leadership transfers.
+ */
 @Command(
     name = "transfer",
     description = {
@@ -81,7 +84,10 @@ public final class TransferBenchmark extends Benchmark {
                 "with transfers", cluster, seconds -> withTransfers(cluster, load, seconds))));
   }
 
-  /** Asks one node after the other to transfer all groups that it leads. */
+  /**
+   * Runs the load while the nodes are made to step down from all their groups, one node after
+   * another.
+   */
   private Reading withTransfers(Deployment cluster, Reading.Generator load, int seconds)
       throws IOException, InterruptedException {
     List<String> nodes = new ArrayList<>(cluster.nodeAddresses());

@@ -30,7 +30,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Writes with nobody watching, with the dashboard's feed and scrapes, and with a browser besides.
+ * The {@code bench/run watching} command, which measures the overhead of monitoring. The command
+ * compares writes without monitoring, with the dashboard's event stream and metrics scrapes, and
+ * with a browser that also shows the dashboard.
  */
 @Command(
     name = "watching",
@@ -77,7 +79,8 @@ public final class WatchingBenchmark extends Benchmark {
   }
 
   private void compare(Testbed testbed, Turns turns) throws IOException, InterruptedException {
-    // The shell knows the path, and the browser starts in another directory than this process.
+    // Resolve the browser to an absolute path, because it is started in a different working
+    // directory.
     String program =
         Loopback.firstLine(
             "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);

@@ -1,6 +1,6 @@
 /**
- * The subcommands of {@code bench/run} that measure one cluster of Flotilla while it is operated:
- * with more groups, during transfers of leadership, while it is watched, and while it is backed up.
+ * Operational benchmarks: the {@code bench/run} subcommands that measure a Flotilla cluster with
+ * more groups, during leadership transfers, under monitoring, and during backups.
  */
 @NullMarked
 package dev.flotilla.bench.scenarios;

@@ -3,12 +3,12 @@ package dev.flotilla.bench.server;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Polls a server. */
+/** Polls a condition until it holds or a timeout expires. */
 public final class Await {
   private static final Duration LIMIT = Duration.ofMinutes(15);
   private static final long PAUSE_MILLIS = 50;
 
-  /** What is waited for. An exception ends the wait. */
+  /** The condition to wait for. An exception aborts the wait. */
   public interface Condition {
     boolean holds() throws IOException, InterruptedException;
   }

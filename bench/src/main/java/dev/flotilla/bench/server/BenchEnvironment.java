@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 /**
  * Paths, ports and JVM options for a benchmark on this machine.
  *
- * @param root of the sources that the runner and the other systems are built from
- * @param checkout of the Flotilla that is measured
- * @param basePort other systems and Flotilla's HTTP use ports from {@code basePort + 100};
- *     Flotilla's gRPC ports start at {@code basePort - 779}
+ * @param root the source tree from which the benchmark runner and the other systems are built
+ * @param checkout the Flotilla checkout that is measured
+ * @param basePort the base of all ports. Other systems and Flotilla's HTTP use ports from {@code
+ *     basePort + 100}; Flotilla's gRPC ports start at {@code basePort - 779}
  */
 public record BenchEnvironment(Path root, Path checkout, int basePort) {
-  /** Of each server's JVM, as in {@code -Xmx}. */
+  /** The heap size of each server JVM, in the syntax of {@code -Xmx}. */
   public static final String SERVER_HEAP = "512m";
 
   /** The JDK that runs every JVM. */
@@ -40,19 +40,24 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
       List.of("flotilla-bench-", "HdrHistogram-", "jackson-", "picocli-", "jspecify-");
 
   /**
-   * The JVM command for another system's server. Uses G1, which gave RheaKV and Ratis more
-   * throughput than the serial and parallel collectors.
+   * Returns the JVM command for another system's server. The command selects G1, which gives RheaKV
+   * and Ratis more throughput than the serial and parallel collectors.
    */
   public List<String> serverJvm(String classPath) {
     return jvm(SERVER_HEAP, classPath, "-XX:+UseTransparentHugePages", "-XX:+UseG1GC");
   }
 
-  /** The JVM command for clients. Uses the serial collector, as the servers share the cores. */
+  /**
+   * Returns the JVM command for a load generator. The command selects the serial collector, because
+   * the servers share the cores.
+   */
   public List<String> clientJvm(String classPath) {
     return jvm(CLIENT_HEAP, classPath, "-XX:+UseSerialGC");
   }
 
-  /** A list that the caller completes with the main class and its arguments. */
+  /**
+   * Returns a mutable command line, to which the caller appends the main class and its arguments.
+   */
   private static List<String> jvm(String heap, String classPath, String... options) {
     List<String> command = new ArrayList<>(List.of(JAVA_HOME.resolve("bin/java").toString()));
     command.addAll(List.of(options));
@@ -61,21 +66,21 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
     return command;
   }
 
-  /** The command {@code flotilla} of the checkout, as a list that the caller may complete. */
+  /** Returns a mutable command line that runs the checkout's {@code flotilla} script. */
   public List<String> flotilla(String... arguments) {
     List<String> command = new ArrayList<>(List.of(checkout.resolve("flotilla").toString()));
     command.addAll(List.of(arguments));
     return command;
   }
 
-  /** The class path of Flotilla's own jars. */
+  /** Returns the class path of Flotilla's jars. */
   public String flotillaClassPath() {
     return lib() + "/*";
   }
 
   /**
-   * The class path of a separately built system plus the load generator. Excludes Flotilla's other
-   * libraries, whose versions would conflict.
+   * Returns the class path of a separately built system plus the load generator. Flotilla's other
+   * libraries are excluded, because their versions would conflict.
    */
   public String classPathOf(String name) throws IOException {
     Path target = targetOf(name);
@@ -92,9 +97,9 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
   }
 
   /**
-   * The version in the name of a jar that the system was built with.
+   * Returns the version in the file name of one of a system's jars.
    *
-   * @throws IOException when it is not built
+   * @throws IOException if the system has not been built
    */
   public String versionOf(String name, String artifact) throws IOException {
     // Requires a digit, because this name may be a prefix of another artifact's name.
@@ -113,7 +118,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
     throw new IOException("bench/compare/" + name + " is not built; bench/compare/run builds it");
   }
 
-  /** The build directory of a separately built system. */
+  /** Returns the Maven build directory of a separately built system. */
   public Path targetOf(String name) {
     return root.resolve("bench/compare").resolve(name).resolve("target");
   }

@@ -7,11 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Holds processes to a limit of memory or of processor time, as a container does. */
+/**
+ * Limits the memory or CPU time of processes with Linux cgroups (v1 or v2), as a container does.
+ */
 public final class ControlGroups implements AutoCloseable {
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 
-  /** Short, so that a process that has used its share waits for milliseconds only. */
+  /**
+   * The CPU quota period, which is short so that a throttled process waits for only a few
+   * milliseconds.
+   */
   private static final int PERIOD_MICROS = 20_000;
 
   private static final AtomicInteger NUMBERS = new AtomicInteger();
@@ -20,10 +25,10 @@ public final class ControlGroups implements AutoCloseable {
   private final List<Path> made = new ArrayList<>();
 
   /**
-   * Makes a group whose limit includes the page cache, and that has no swap. The kernel kills a
+   * Creates a cgroup without swap, whose memory limit includes the page cache. The kernel kills a
    * process that needs more.
    *
-   * @return a command that enters the group before it runs the given one
+   * @return a wrapper command that enters the cgroup and then runs the given command
    */
   public List<String> limitMemory(long bytes, List<String> command) throws IOException {
     Path group = make("memory");
@@ -46,7 +51,10 @@ public final class ControlGroups implements AutoCloseable {
     return confined;
   }
 
-  /** Makes a group with this percentage of one core, and moves running processes into it. */
+  /**
+   * Creates a cgroup that is limited to a percentage of one core, and moves the running processes
+   * into it.
+   */
   public void limitProcessor(int percent, long... pids) throws IOException {
     Path group = make("cpu");
     int quota = PERIOD_MICROS * percent / 100;
@@ -74,8 +82,9 @@ public final class ControlGroups implements AutoCloseable {
   }
 
   /**
-   * The groups are made below this process's own, so that its limits hold for them too. In version
-   * 2 a group that has processes cannot have limited children, so they go beside it.
+   * Returns the parent for new cgroups. In v1 this is the current process's cgroup, so that its
+   * limits apply too. In v2 a cgroup with processes cannot have limited children, so the new
+   * cgroups become its siblings.
    */
   private Path parent(String controller) throws IOException {
     String own =
@@ -91,7 +100,7 @@ public final class ControlGroups implements AutoCloseable {
         : MOUNT.resolve(controller).resolve(own);
   }
 
-  /** Removes the groups. Their processes must have ended. */
+  /** Removes the cgroups, whose processes must have exited. */
   @Override
   public synchronized void close() throws IOException {
     for (Path group : made) {

@@ -10,17 +10,17 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts Flotilla with {@code flotilla up --processes}: three node processes per group and one
- * balancer. The balancer's address comes first in the result.
+ * Starts Flotilla with {@code flotilla up --processes}, which supervises three node processes per
+ * group and one balancer. The balancer's address comes first in the result.
  *
- * @param portOffset of the balancer's port from the base port
- * @param options of {@code up}
- * @param variables for all processes
+ * @param portOffset the offset of the balancer's port from the benchmark's base port
+ * @param options additional options for {@code flotilla up}
+ * @param variables the environment variables of all processes
  */
 public record FlotillaStarter(int portOffset, List<String> options, Map<String, String> variables)
     implements Starter {
 
-  /** The cluster's data directory, in the directory of its processes. */
+  /** The name of the cluster's data directory within the processes' working directory. */
   public static final String DATA = "data";
 
   private static final int PORTS = 300;
@@ -30,7 +30,10 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
   // not discover all groups.
   private static final String READY = "\"ready\":true";
 
-  /** Groups on nodes of their own, with the same heap as the other systems in Java. */
+  /**
+   * Creates a starter whose groups share no nodes, with the same heap size as the other Java
+   * systems that are benchmarked.
+   */
   public FlotillaStarter(int groups, int memoryMib) {
     this(
         PORTS,
@@ -80,7 +83,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
     return GroupLeaders.of(servers.addresses().subList(1, servers.addresses().size()))::restore;
   }
 
-  /** Of the cluster that runs in this data directory. */
+  /** Returns the addresses and process ids of the cluster that runs in the given data directory. */
   public static Servers servers(Path data) throws IOException {
     ClusterDirectory cluster = ClusterDirectory.read(data);
     List<Long> pids = new ArrayList<>(List.of(cluster.balancer().pid()));

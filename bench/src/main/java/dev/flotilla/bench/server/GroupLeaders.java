@@ -18,29 +18,35 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Who leads each group of Flotilla. A pause causes elections, and a node that has only followed has
- * not compiled a leader's code. So the former leaders get their groups back.
+ * Records the leader of each Flotilla group, so that leadership can be restored after the benchmark
+ * has paused the processes. A pause causes elections, and a new leader would skew the results,
+ * because its JVM has not yet compiled the leader's code paths.
  *
- * @param nodes the host:port of their gRPC servers
- * @param leaders by the groups' ids
+ * @param nodes the nodes' gRPC addresses, as host:port
+ * @param leaders the leaders by group id
  */
 record GroupLeaders(List<String> nodes, Map<Integer, GroupLeaders.Leader> leaders) {
   private static final Duration LIMIT = Duration.ofSeconds(15);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Long enough for nodes that go on to notice their expired timers. */
+  /**
+   * The polling interval, which is long enough for resumed nodes to notice their expired timers.
+   */
   private static final Duration PERIOD = Duration.ofMillis(200);
 
   record Leader(int node, String address) {}
 
-  /** A node that does not answer leads nothing. */
+  /** Queries the current leaders. Unresponsive nodes are ignored. */
   static GroupLeaders of(List<String> nodes) {
     try (Network network = new Network(1)) {
       return new GroupLeaders(nodes, find(network, nodes));
     }
   }
 
-  /** Returns whether all lead again. */
+  /**
+   * Transfers leadership back to the recorded leaders, and returns whether all of them regained it
+   * in time.
+   */
   boolean restore() throws InterruptedException {
     try (Network network = new Network(1)) {
       for (long start = System.nanoTime(); System.nanoTime() - start < LIMIT.toNanos(); ) {

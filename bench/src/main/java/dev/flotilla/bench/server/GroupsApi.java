@@ -7,21 +7,22 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Adds and removes groups of Flotilla, as an operator does.
+ * Adds and removes Flotilla groups through the balancer's admin HTTP API.
  *
- * @param balancer host:port
+ * @param balancer the balancer's address, as host:port
  */
 public record GroupsApi(String balancer) {
   private static final String PATH = "/api/groups";
 
-  /** Each call asks every node for its status. */
+  /** The polling interval. Polls are costly, because each makes the balancer query every node. */
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   /**
-   * How far the last change has come.
+   * The progress of the most recent addition or removal.
    *
-   * @param hasMoved whether all slots have moved; an empty group may still have to be removed
-   * @param secondsLeft as the cluster announces them; 0 if it does not
+   * @param hasMoved whether all slots have been migrated; an empty group may still have to be
+   *     removed
+   * @param secondsLeft the cluster's estimate of the remaining time, or 0 if it has none
    */
   public record Progress(boolean done, boolean hasMoved, long secondsLeft) {}
 
@@ -33,7 +34,7 @@ public record GroupsApi(String balancer) {
     LocalHttp.call("DELETE", balancer, PATH + "/" + name, "");
   }
 
-  /** Keeps the planner from moving replicas and leaders. */
+  /** Pauses the automatic rebalancing of replicas and leaders. */
   public void pausePlacement() throws IOException, InterruptedException {
     LocalHttp.call("POST", balancer, "/api/placement/pause", "");
   }
@@ -49,7 +50,7 @@ public record GroupsApi(String balancer) {
         .asLong();
   }
 
-  /** Asks about four times a second, as the command line does. */
+  /** Polls the progress until the condition holds, about four times per second like the CLI. */
   public void await(String what, Predicate<Progress> condition)
       throws IOException, InterruptedException {
     Await.until(

@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
-/** Single HTTP requests to the servers of a benchmark. */
+/** Sends one-off HTTP requests to the servers of a benchmark. */
 public final class LocalHttp {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final HttpClient CLIENT =
@@ -21,15 +21,21 @@ public final class LocalHttp {
   private LocalHttp() {}
 
   /**
-   * @param address host:port
-   * @param json the body; may be empty
+   * Sends a request and returns the response.
+   *
+   * @param address the server's host:port
+   * @param json the request body, which may be empty
    */
   public static HttpResponse<String> send(String method, String address, String path, String json)
       throws IOException, InterruptedException {
     return send(method, address, path, json, HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Returns the body of the answer, whose status must be 200. */
+  /**
+   * Sends a request and returns the response body.
+   *
+   * @throws IOException if the status is not 200
+   */
   public static byte[] call(String method, String address, String path, String json)
       throws IOException, InterruptedException {
     HttpResponse<byte[]> response =
@@ -51,7 +57,7 @@ public final class LocalHttp {
         body);
   }
 
-  /** Reads an endless answer and discards it, until the result is cancelled. */
+  /** Reads and discards a streaming response until the returned future is cancelled. */
   public static Future<?> follow(String address, String path) {
     return CLIENT.sendAsync(request(address, path).build(), HttpResponse.BodyHandlers.discarding());
   }
@@ -60,7 +66,10 @@ public final class LocalHttp {
     return HttpRequest.newBuilder(URI.create("http://" + address + path)).timeout(TIMEOUT);
   }
 
-  /** What a node says about its replica of the group g1; a missing node if it has none. */
+  /**
+   * Returns the status of a node's replica of the group g1, or a {@link MissingNode} if there is no
+   * such replica.
+   */
   public static JsonNode replicaStatus(String node) throws IOException, InterruptedException {
     return JsonMapper.shared()
         .readTree(send("GET", node, "/raft/status?hash=true", "").body())
@@ -71,7 +80,7 @@ public final class LocalHttp {
         .orElse(MissingNode.getInstance());
   }
 
-  /** Whether a node or balancer listens and says that it is ready. */
+  /** Returns whether a node or balancer passes its readiness probe. */
   public static boolean isReady(String address) throws InterruptedException {
     try {
       return send("GET", address, "/readyz", "").statusCode() == 200;

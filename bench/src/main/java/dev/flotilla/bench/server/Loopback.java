@@ -14,9 +14,9 @@ public final class Loopback {
   private Loopback() {}
 
   /**
-   * Consecutive addresses.
+   * Returns loopback addresses with consecutive ports.
    *
-   * @throws IOException when one of the ports is in use
+   * @throws IOException if one of the ports is in use
    */
   public static List<String> addresses(int firstPort, int count) throws IOException {
     for (int port = firstPort; port < firstPort + count; port++) {
@@ -38,9 +38,9 @@ public final class Loopback {
   }
 
   /**
-   * The first line a program prints.
+   * Runs a command and returns the first line of its output.
    *
-   * @param debianPackage the package that has the program
+   * @param debianPackage the package to suggest if the program is not installed
    */
   public static String firstLine(String debianPackage, String... command)
       throws IOException, InterruptedException {

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Describes where a run takes place, and what it runs. */
+/** Describes the hardware, the JVM and the Git commit of a benchmark run. */
 public final class Machine {
   private Machine() {}
 
-  /** One line on processors, memory and kernel. */
+  /** Returns a one-line description of the CPU, memory and kernel. */
   public static String hardware() throws IOException {
     String memory = field("/proc/meminfo", "MemTotal").replaceAll("[^0-9]", "");
     return "%d cores (%s), %d GiB of memory, Linux %s"
@@ -16,7 +16,7 @@ public final class Machine {
             Runtime.getRuntime().availableProcessors(),
             field("/proc/cpuinfo", "model name"),
             Math.round(Long.parseLong("0" + memory) / (double) (1 << 20)),
-            // The rest of the kernel version names its distributor.
+            // Keep only major.minor; the rest of the kernel version identifies the distribution.
             System.getProperty("os.version").replaceAll("^(\\d+\\.\\d+).*", "$1"));
   }
 
@@ -24,7 +24,10 @@ public final class Machine {
     return System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version");
   }
 
-  /** The checkout's commit, with the suffix {@code -dirty} if its code has been changed. */
+  /**
+   * Returns the checkout's commit, with the suffix {@code -dirty} if the code has uncommitted
+   * changes.
+   */
   public static String commit(Path root) throws IOException, InterruptedException {
     String commit =
         Loopback.firstLine("git", "git", "-C", root.toString(), "rev-parse", "--short=8", "HEAD");
@@ -34,14 +37,17 @@ public final class Machine {
     return hasCodeOf(root, commit) ? commit : commit + "-dirty";
   }
 
-  /** Its commit, or the name of its folder if it is a copy without a history. */
+  /** Returns the checkout's commit, or its directory name if it is not a Git repository. */
   public static String describe(Path checkout) throws IOException, InterruptedException {
     return Files.exists(checkout.resolve(".git"))
         ? commit(checkout)
         : String.valueOf(checkout.getFileName());
   }
 
-  /** Whether the checkout differs from the commit in its manual and its results at most. */
+  /**
+   * Returns whether the checkout matches the commit, ignoring documentation and the benchmark
+   * results stored with it.
+   */
   public static boolean hasCodeOf(Path root, String commit)
       throws IOException, InterruptedException {
     return Loopback.firstLine(

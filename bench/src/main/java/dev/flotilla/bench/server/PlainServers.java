@@ -7,9 +7,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Starts servers that are configured only by command-line arguments. */
+/**
+ * Starts the servers of a competing system that is configured entirely by command-line arguments.
+ */
 public abstract sealed class PlainServers implements Starter {
-  /** The same environment that Flotilla's start script sets. */
+  /**
+   * The environment variables that Flotilla's start script also sets, to keep the comparison fair.
+   */
   private static final Map<String, String> VARIABLES =
       Map.of("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
 
@@ -17,7 +21,8 @@ public abstract sealed class PlainServers implements Starter {
   private final int portOffset;
 
   /**
-   * @param portOffset offset of the first server's port from the base port
+   * Creates a starter for {@code count} servers, whose ports begin at the base port plus {@code
+   * portOffset}.
    */
   private PlainServers(int count, int portOffset) {
     this.count = count;
@@ -27,9 +32,9 @@ public abstract sealed class PlainServers implements Starter {
   /**
    * Returns the command line of one server.
    *
-   * @param number from 0
-   * @param directory for its data
-   * @param addresses of all servers
+   * @param number the server's zero-based index
+   * @param directory the server's data directory
+   * @param addresses the addresses of all servers
    */
   abstract List<String> command(
       BenchEnvironment environment, int number, String directory, List<String> addresses)
@@ -48,8 +53,8 @@ public abstract sealed class PlainServers implements Starter {
   }
 
   /**
-   * etcd with default settings except storage quota and logging. It syncs its log before it
-   * acknowledges a write; reads are linearizable.
+   * A three-member etcd cluster with default settings, except for the storage quota and logging.
+   * Writes are synced before they are acknowledged, and reads are linearizable.
    */
   public static final class Etcd extends PlainServers {
     private static final int MEMBERS = 3;
@@ -96,7 +101,7 @@ public abstract sealed class PlainServers implements Starter {
   }
 
   /**
-   * A single Redis server without replicas. It syncs its append-only file before it replies.
+   * A single Redis server without replicas, which syncs its append-only file before it replies.
    * Snapshots are off, because that file already holds all data.
    */
   public static final class Redis extends PlainServers {
@@ -106,7 +111,7 @@ public abstract sealed class PlainServers implements Starter {
 
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
-      // Redis server v=7.0.15 sha=...
+      // The output looks like "Redis server v=7.0.15 sha=...".
       return Loopback.firstLine("redis-server", "redis-server", "--version")
           .replaceAll(".*\\bv=(\\S+).*", "$1");
     }
@@ -143,10 +148,12 @@ public abstract sealed class PlainServers implements Starter {
     private final String artifact;
 
     /**
-     * @param name directory under {@code bench/compare}
-     * @param mainClass of a server; its arguments are a directory, the server's number counting
-     *     from 0, and the addresses of all
-     * @param artifact Maven artifact whose version is reported as the system's
+     * Creates a starter.
+     *
+     * @param name the system's directory under {@code bench/compare}
+     * @param mainClass the server's main class, whose arguments are a data directory, the server's
+     *     zero-based index, and the addresses of all servers
+     * @param artifact the Maven artifact whose version is reported as the system's
      */
     public Java(String name, String mainClass, String artifact, int ports) {
       super(3, ports);

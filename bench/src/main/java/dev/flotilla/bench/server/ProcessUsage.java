@@ -8,10 +8,10 @@ import java.util.Collection;
 import java.util.function.Supplier;
 
 /**
- * What processes have used since their start, as Linux counts it.
+ * The cumulative resource usage of one or more processes, as reported by Linux.
  *
- * @param writtenBytes sent to the disk, by the log and by the storage engine alike
- * @param peakBytes the highest resident memory of a single process
+ * @param writtenBytes the bytes written to disk, including both the WAL and the storage engine
+ * @param peakBytes the peak resident memory of any single process
  */
 public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
   public static final ProcessUsage NONE = new ProcessUsage(0, 0, 0);
@@ -19,7 +19,9 @@ public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
   private static final long QUIET_MILLIS = 200;
   private static final double QUIET_CORES = 0.2;
 
-  /** A process that has ended counts as {@link #NONE}. */
+  /**
+   * Returns the total usage of the processes. A process that has exited counts as {@link #NONE}.
+   */
   public static ProcessUsage of(Collection<Long> pids) {
     return pids.stream().map(ProcessUsage::of).reduce(NONE, ProcessUsage::plus);
   }
@@ -34,7 +36,10 @@ public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
         field(pid, "status", "VmHWM:") << 10);
   }
 
-  /** Waits, at most for the limit, until the processes have finished their background work. */
+  /**
+   * Waits until the processes are nearly idle, meaning that their background work has finished, or
+   * until the timeout.
+   */
   public static void awaitQuiet(Supplier<ProcessUsage> usage, Duration limit)
       throws InterruptedException {
     for (long waited = 0; waited < limit.toMillis(); waited += QUIET_MILLIS) {
@@ -53,7 +58,9 @@ public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
         Math.max(peakBytes, other.peakBytes));
   }
 
-  /** The usage since an earlier reading. The peak stays that since the start. */
+  /**
+   * Returns the usage since an earlier reading. The peak memory still covers the whole lifetime.
+   */
   public ProcessUsage since(ProcessUsage earlier) {
     return new ProcessUsage(
         cpuNanos - earlier.cpuNanos, writtenBytes - earlier.writtenBytes, peakBytes);
@@ -66,7 +73,7 @@ public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
           .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
           .sum();
     } catch (IOException e) {
-      return 0; // it has ended
+      return 0; // The process has exited.
     }
   }
 }

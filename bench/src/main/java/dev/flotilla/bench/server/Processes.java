@@ -17,15 +17,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The processes of one trial. Closing terminates them and their descendants, forcibly after a grace
- * period. Thread-safe, because the shutdown hook closes an interrupted run.
+ * A set of child processes of a benchmark that share a working directory. Closing the set
+ * terminates the processes and their descendants, forcibly after a grace period. This class is
+ * thread-safe, because a shutdown hook closes it if the benchmark is interrupted.
  */
 public final class Processes implements AutoCloseable {
 
   private static final long GRACE_SECONDS = 20;
   private static final int TAIL_LINES = 15;
 
-  /** Sends the signal $0 to the arguments. A process that has ended meanwhile is no failure. */
+  /**
+   * A shell script that sends the signal $0 to the process ids in its arguments, ignoring processes
+   * that have already exited.
+   */
   private static final String SIGNAL =
       "for pid; do kill -$0 $pid || [ ! -e /proc/$pid ] || failed=1; done; exit ${failed:-0}";
 
@@ -35,9 +39,11 @@ public final class Processes implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param directory exists; logs go there, and processes are expected to keep their data there
-   * @param pidFile gets the id of each process, so that the script can end them if this JVM is
-   *     killed
+   * Creates an empty set.
+   *
+   * @param directory an existing directory for the processes' logs and data
+   * @param pidFile the file to which each process id is appended, so that the {@code bench/run}
+   *     script can clean up if this JVM is killed
    */
   public Processes(Path directory, Path pidFile) {
     this.directory = directory;
@@ -59,9 +65,9 @@ public final class Processes implements AutoCloseable {
   }
 
   /**
-   * Runs a program to its end and returns what it has printed.
+   * Runs a program to completion and returns its output.
    *
-   * @throws IOException when it fails or takes longer than the limit
+   * @throws IOException if the program fails or times out
    */
   public String run(
       String name, List<String> command, Map<String, String> extraEnvironment, Duration limit)
@@ -80,8 +86,8 @@ public final class Processes implements AutoCloseable {
   }
 
   /**
-   * Starts a process whose standard input and output are the caller's; standard error goes to its
-   * log.
+   * Starts a process whose standard input and output are piped to the caller. Standard error goes
+   * to the process's log.
    */
   public Process startToRead(String name, List<String> command) throws IOException {
     return launch(new ProcessBuilder(command).redirectError(Redirect.appendTo(log(name).toFile())));
@@ -109,21 +115,23 @@ public final class Processes implements AutoCloseable {
     Files.writeString(pidFile, pid + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
-  /** Stops all that was started here, and its descendants, where they are. */
+  /** Suspends all processes and their descendants with SIGSTOP. */
   public void pause() throws IOException, InterruptedException {
     List<Long> pids = living();
     for (long pid : pids) {
-      record(pid); // a stopped process does not notice that its supervisor has been ended
+      // Record descendants for cleanup too: a suspended process cannot notice that its parent was
+      // killed.
+      record(pid);
     }
     signal("STOP", pids);
   }
 
-  /** Lets them go on. */
+  /** Resumes the suspended processes with SIGCONT. */
   public void proceed() throws IOException, InterruptedException {
     signal("CONT", living());
   }
 
-  /** Sends a signal, such as STOP, to some of these processes. */
+  /** Sends a signal, such as STOP, to the given processes. */
   public void signal(String name, List<Long> pids) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("sh", "-c", SIGNAL, name));
     pids.forEach(pid -> command.add(pid.toString()));
@@ -138,12 +146,12 @@ public final class Processes implements AutoCloseable {
         .toList();
   }
 
-  /** The file that gets the output of the process with this name. */
+  /** Returns the log file of the named process. */
   public Path log(String name) {
     return directory.resolve(name + ".log");
   }
 
-  /** The last lines of all logs, to diagnose a failed start. */
+  /** Returns the last lines of all logs, for diagnosing a failure. */
   public String tails() throws IOException {
     StringBuilder text = new StringBuilder();
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "*.log")) {
@@ -163,7 +171,7 @@ public final class Processes implements AutoCloseable {
     end(true);
   }
 
-  /** Closes without the grace period. */
+  /** Kills all processes without a grace period. */
   public void kill() {
     end(false);
   }
@@ -172,7 +180,7 @@ public final class Processes implements AutoCloseable {
     closed = true;
     List<ProcessHandle> all = new ArrayList<>();
     for (Process process : started) {
-      // Collected first: descendants cannot be found after their parent exits.
+      // Collect descendants first, because they cannot be found after their parent exits.
       process.descendants().forEach(all::add);
       all.add(process.toHandle());
     }
@@ -181,7 +189,7 @@ public final class Processes implements AutoCloseable {
       started.forEach(Process::destroy);
       awaitExit(started.stream().map(Process::toHandle));
     }
-    // A supervisor goes last, because it collects the exit status of its children.
+    // Kill direct children last, so that a supervisor can still reap its own children.
     all.stream().filter(handle -> !isChild(handle)).forEach(ProcessHandle::destroyForcibly);
     awaitExit(all.stream().filter(handle -> !isChild(handle)));
     all.forEach(ProcessHandle::destroyForcibly);
@@ -193,7 +201,7 @@ public final class Processes implements AutoCloseable {
     return started.stream().anyMatch(process -> process.pid() == handle.pid());
   }
 
-  /** Waits at most for the grace period. */
+  /** Waits for the processes to exit, for at most the grace period. */
   private static void awaitExit(Stream<ProcessHandle> processes) {
     CompletableFuture.allOf(
             processes.map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))

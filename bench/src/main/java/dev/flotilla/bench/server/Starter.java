@@ -3,45 +3,48 @@ package dev.flotilla.bench.server;
 import java.io.IOException;
 import java.util.List;
 
-/** Starts the servers of one system. */
+/** Starts the servers of one database system for a benchmark. */
 public interface Starter {
   /**
-   * The version that the system reports.
+   * Returns the version that the system reports.
    *
-   * @throws IOException when the system is not installed; the message says how to install it
+   * @throws IOException if the system is not installed; the message says how to install it
    */
   String version(BenchEnvironment environment) throws IOException, InterruptedException;
 
-  /** The class path of the client process. */
+  /** Returns the class path of the load generator's process. */
   default String clientClassPath(BenchEnvironment environment) throws IOException {
     return environment.flotillaClassPath();
   }
 
   /**
-   * Starts all servers. May return before they are ready.
+   * Starts all servers, and may return before they are ready.
    *
-   * @throws IOException when something cannot be started
+   * @throws IOException if a server cannot be started
    */
   Servers start(BenchEnvironment environment, Processes processes)
       throws IOException, InterruptedException;
 
-  /** Notes what a pause of these servers may change. */
+  /**
+   * Captures the state that suspending the servers may change, such as leadership, and returns the
+   * action that restores it.
+   */
   default Recovery beforePause(Servers servers) {
     return () -> true;
   }
 
-  /** Brings servers that go on after a pause back to where they were. */
+  /** Restores the state of servers that were suspended and have been resumed. */
   interface Recovery {
-    /** Returns whether that has succeeded. */
+    /** Restores the state and returns whether that succeeded. */
     boolean run() throws InterruptedException;
   }
 
   /**
-   * The servers of a system while it runs.
+   * The running servers of a system.
    *
-   * @param cluster the cluster id; empty if the system has none
-   * @param addresses host:port of each, in the order in which the system's drivers expect them
-   * @param pids of all server processes
+   * @param cluster the cluster id, or empty if the system has none
+   * @param addresses each server's host:port, in the order that the system's client drivers expect
+   * @param pids the ids of all server processes
    */
   record Servers(String cluster, List<String> addresses, List<Long> pids) {}
 }

@@ -14,8 +14,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The processor time of a SET and of a GET, as form posts through a balancer and three nodes. It is
- * made for a comparison of two builds, so its turns are short and many.
+ * The benchmark part that measures the CPU time per SET and per GET, sent as HTTP form posts
+ * through a balancer to three nodes. The part is meant for comparing two builds, so it uses many
+ * short trials.
  */
 record CostPart(Testbed testbed, Turns turns, Scale scale) {
   private static final int SECONDS = 4;
@@ -25,7 +26,8 @@ record CostPart(Testbed testbed, Turns turns, Scale scale) {
     int keys = scale.count(Scale.KEYS);
     BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES)).load(0, keys);
     Wrk forms = new Wrk(cluster.processes, cluster.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
-    // The reads come between the writes, because they make the JVMs compile shared code again.
+    // Warm up the reads between two write phases, because reads make the JVMs recompile shared
+    // code.
     turns.warmUp(cluster, "the first writes", 8, forms::writes);
     turns.warmUp(cluster, EtcdParts.HTTP_READS, 12, forms::checkedReads);
     turns.warmUp(cluster, EtcdParts.HTTP_WRITES, 36, forms::writes);

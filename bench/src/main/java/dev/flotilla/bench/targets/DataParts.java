@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The parts with millions of keys. */
+/**
+ * The benchmark parts that use millions of keys: how the data size affects throughput, and how fast
+ * bulk loading is compared with single writes (HTTP form posts).
+ */
 record DataParts(Testbed testbed, Turns turns, Scale scale) {
   private static final int SMALL_KEYS = 300_000;
   private static final int LARGE_KEYS = 3_000_000;
@@ -36,8 +39,9 @@ record DataParts(Testbed testbed, Turns turns, Scale scale) {
     Wrk toSmall = forms(small, SMALL_KEYS);
     turns.warmUp(large, EtcdParts.HTTP_WRITES, 45, toLarge::writes);
     turns.warmUp(small, EtcdParts.HTTP_WRITES, 50, toSmall::writes);
-    // Level 0 is compacted about every 700,000 writes, and the turns should have several of these.
-    // The large group is slower, and its compactions cost more.
+    // RocksDB compacts level 0 about every 700,000 writes, and a trial should include several
+    // compactions. The large data set gets longer trials, because it is slower and its compactions
+    // cost more.
     turns.measure(
         Experiment.SIZE_WRITES,
         40,

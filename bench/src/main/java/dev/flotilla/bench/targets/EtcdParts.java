@@ -24,13 +24,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The parts that compare Flotilla with etcd.
+ * The benchmark parts that compare Flotilla with etcd: over HTTP (Flotilla's form posts against
+ * etcd's JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API server.
  *
- * @param kubeApiServer the program
+ * @param turns runs the measurements, one system at a time, and stores the results
+ * @param kubeApiServer the path of the {@code kube-apiserver} executable
  */
 record EtcdParts(
     Testbed testbed, Turns turns, JavaClients clients, Scale scale, String kubeApiServer) {
-  // The names of warm-ups that several parts need.
+  // The names of warm-ups that several parts share. Each runs only once per cluster.
   static final String HTTP_WRITES = "HTTP writes";
   static final String HTTP_READS = "HTTP reads";
 
@@ -78,7 +80,7 @@ record EtcdParts(
             .sorted()
             .toArray();
     double half = rates[rates.length / 2] / 2;
-    // At the full rate, so that the load generator's own code is compiled.
+    // Warm up at the full rate, so that the load generator's own code is JIT-compiled.
     turns.warmUp(
         flotilla, "the form driver", 4, clients.load(Kind.FLOTILLA, FlotillaDrivers.FORM, Mix.SET));
     turns.warmUp(etcd, "the JSON driver", 4, clients.load(Kind.ETCD, EtcdDrivers.JSON, Mix.SET));
@@ -147,7 +149,11 @@ record EtcdParts(
             creates(Subject.ETCD, Kind.KUBERNETES_ON_ETCD, etcd, etcd.etcdLeader())));
   }
 
-  /** Both servers get the same warm-up, so that they hold the same number of objects. */
+  /**
+   * Starts a kube-apiserver on the given store, and returns a load that creates objects through it.
+   * The warm-up has a fixed number of requests, so that both stores hold the same number of
+   * objects.
+   */
   private Entrant creates(Subject subject, Kind kind, Deployment store, String address)
       throws IOException, InterruptedException {
     Deployment server =

@@ -16,10 +16,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One HTTP/2 request, repeated by the program h2load. Each client has its own connection.
+ * Generates load by repeating one HTTP/2 request with the {@code h2load} tool. Each client has a
+ * separate connection.
  *
- * @param arguments the headers, the body's file and the URL
- * @param minAnswerBytes the least that the body of a success has
+ * @param arguments the {@code h2load} arguments for the headers, the body file and the URL
+ * @param minAnswerBytes the minimum body size of a successful response
  */
 record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
   private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -29,7 +30,11 @@ record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
           "finished in ([0-9.]+)(s|ms|us),.* (\\d+) succeeded, (\\d+) failed.*\\((\\d+)\\) data",
           Pattern.DOTALL);
 
-  /** A call of etcd's service KV, whose answer has at least this many bytes. */
+  /**
+   * Returns a load that calls a method of etcd's KV service.
+   *
+   * @param answerBytes the minimum message size of a successful response
+   */
   static H2load grpc(
       Processes processes, String address, String method, MessageLite request, int answerBytes)
       throws IOException {
@@ -68,7 +73,10 @@ record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
     return parse(processes.run("h2load", command, Map.of(), LIMIT), minAnswerBytes);
   }
 
-  /** A gRPC error has the status 200 too. It has no body, so the bytes give it away. */
+  /**
+   * Parses the output of {@code h2load}. A gRPC error also has HTTP status 200 but no body, so
+   * errors are inferred from the number of bytes received.
+   */
   static Reading parse(String output, int minAnswerBytes) throws IOException {
     Matcher result = RESULT.matcher(output);
     if (!result.find()) {

@@ -13,15 +13,18 @@ import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import java.io.IOException;
 
-/** Gives each system of the targets one client in Java, which all parts share. */
+/**
+ * Provides one Java load generator per benchmarked system, which all parts of the benchmark share.
+ */
 record JavaClients(Testbed testbed, Scale scale) {
   private static final String RHEAKV_DRIVERS = "dev.flotilla.bench.compare.rheakv.RheaKvDrivers";
 
-  // Each turn opens its connections anew, which must not fall into the measured time.
+  // Each trial opens new connections, so it starts with an unmeasured lead-in. The lead-in is
+  // longer if every client has a separate connection.
   private static final double LEAD_IN_SECONDS = 0.3;
   private static final double SEPARATE_LEAD_IN_SECONDS = 1.5;
 
-  /** A closed loop. */
+  /** Returns a closed-loop load with the default number of clients. */
   Reading.Generator load(Kind kind, String clientType, Mix work)
       throws IOException, InterruptedException {
     return load(
@@ -31,7 +34,10 @@ record JavaClients(Testbed testbed, Scale scale) {
         clientType.endsWith("separate") ? SEPARATE_LEAD_IN_SECONDS : LEAD_IN_SECONDS);
   }
 
-  /** The first turn on a system writes all keys. A rate above 0 makes an open loop. */
+  /**
+   * Returns a load that is open-loop if the rate is positive, and closed-loop otherwise. The first
+   * run on a system preloads all keys.
+   */
   Reading.Generator load(Kind kind, Trial.Cell cell, double rate, double leadInSeconds)
       throws IOException, InterruptedException {
     TurnClient client = client(kind);

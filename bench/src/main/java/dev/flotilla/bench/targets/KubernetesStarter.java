@@ -21,7 +21,7 @@ import java.util.UUID;
 /**
  * Starts a kube-apiserver on the loopback address.
  *
- * @param store the host:port that speaks etcd's API
+ * @param store the host:port of the etcd-compatible store
  */
 record KubernetesStarter(String program, String store, int portOffset) implements Starter {
   private static final String TOKEN = UUID.randomUUID().toString();
@@ -80,7 +80,7 @@ record KubernetesStarter(String program, String store, int portOffset) implement
     return new Servers("", List.of(address), List.of(server.pid()));
   }
 
-  /** Creates ConfigMaps with one value each, which the server names. */
+  /** Returns a load that creates ConfigMaps, each with one value and a server-generated name. */
   static H2load creates(Deployment server) throws IOException {
     Path body =
         Files.writeString(

@@ -14,16 +14,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Load over the native stream from a checkout's own {@code flotilla bench run}, because today's
- * client cannot talk to the earlier commit's nodes.
+ * Generates load over Flotilla's native gRPC stream by running a checkout's own {@code flotilla
+ * bench run}. This allows a comparison with an old commit, whose nodes the current client cannot
+ * talk to.
  *
- * @param protocolOption the name that the checkout has for it
+ * @param sources the environment that names the checkout
+ * @param protocolOption the name of the option that selects the protocol in that checkout
  */
 record OwnBench(BenchEnvironment sources, String protocolOption, Deployment cluster, Scale scale) {
-  /** Each turn has a new JVM, which has to compile the client first. */
+  /** The unmeasured time at the start of each trial, in which the new client JVM warms up. */
   private static final int LEAD_IN_SECONDS = 4;
 
-  /** Writes all keys first. */
+  /** Returns a warm-up load, whose first run preloads all keys. */
   Reading.Generator warmUp(Mix work) {
     AtomicBoolean loaded = new AtomicBoolean();
     return seconds -> run(work, loaded.getAndSet(true) ? "--no-load" : "--load", 0, seconds);

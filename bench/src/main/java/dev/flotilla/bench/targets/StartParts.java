@@ -19,11 +19,19 @@ import java.util.List;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
-/** The parts in which processes end and start. */
+/**
+ * The benchmark parts that kill or start processes: the failover time, and the throughput right
+ * after a cold start.
+ *
+ * @param turns runs the measurements, one system at a time, and stores the results
+ */
 public record StartParts(Testbed testbed, Turns turns, Scale scale) {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
-  /** Kills the leader, waits for a write, and starts that node again. */
+  /**
+   * Repeatedly kills the leader, measures the time until a write succeeds, and restarts the killed
+   * node.
+   */
   public void failover() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     List<Sample> samples = new ArrayList<>();
@@ -49,7 +57,7 @@ public record StartParts(Testbed testbed, Turns turns, Scale scale) {
     turns.store(Experiment.FAILOVER, samples);
   }
 
-  /** The entry in the cluster's list of processes. */
+  /** Returns the leader's entry in the cluster's process list. */
   private static JsonNode leader(Deployment cluster) throws IOException, InterruptedException {
     for (JsonNode node : cluster.clusterFile().path("nodes")) {
       JsonNode replica = LocalHttp.replicaStatus(node.path("http").asString());
@@ -83,7 +91,10 @@ public record StartParts(Testbed testbed, Turns turns, Scale scale) {
                 == 2);
   }
 
-  /** Each turn has the machine to itself. */
+  /**
+   * Measures the first ten seconds of writes to new Flotilla and etcd clusters. Only one cluster
+   * exists at a time.
+   */
   void start() throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
     turns.rotate(

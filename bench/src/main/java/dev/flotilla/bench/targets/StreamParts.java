@@ -20,10 +20,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The parts that use Flotilla's native stream. */
+/**
+ * The benchmark parts that use the Java client's native gRPC stream. They compare many groups with
+ * one, this build with a baseline commit, and Flotilla with etcd and RheaKV.
+ */
 record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scale) {
 
-  /** A system with its names for a shared connection, and for one for each client. */
+  /**
+   * A compared system.
+   *
+   * @param shared the name of the client type that multiplexes all requests over a shared
+   *     connection
+   * @param separate the name of the client type that uses one connection per client
+   */
   private record Rival(Subject subject, Kind kind, String shared, String separate) {}
 
   private static final List<Rival> RIVALS =
@@ -39,14 +48,16 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     Entrant one = entrant(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET);
     Entrant many = entrant(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET);
     List<Sample> samples = new ArrayList<>();
-    cluster.pause(); // the heartbeats of so many groups would slow the other clusters down
+    // Pause the cluster between its trials, because the heartbeats of so many groups would slow the
+    // other clusters down.
+    cluster.pause();
     turns.rotate(
         List.of(many, one),
         (round, entrant) -> {
           boolean isMany = entrant.subject() == Subject.MANY_GROUPS;
           if (isMany) {
             cluster.resume();
-            many.generator().run(scale.seconds(2)); // the client finds the new leaders
+            many.generator().run(scale.seconds(2)); // Let the client discover the new leaders.
           }
           samples.add(turns.take(Experiment.GROUP_WRITES, round, 4, entrant));
           if (isMany) {
@@ -83,7 +94,7 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     warmUp(Kind.RHEAKV, "separate", Mix.SET, 15);
     warmUp(Kind.RHEAKV, "batched", Mix.GET, 12);
     warmUp(Kind.RHEAKV, "separate", Mix.GET, 5);
-    // etcd needs none, but its client in Java does.
+    // The etcd servers need no warm-up, but their Java client does.
     warmUp(Kind.ETCD, EtcdDrivers.SHARED, Mix.SET, 4);
     warmUp(Kind.ETCD, EtcdDrivers.SEPARATE, Mix.GET, 4);
     warmUp(Kind.FLOTILLA, FlotillaDrivers.STREAM_SEPARATE, Mix.SET, 4);
@@ -111,7 +122,10 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     turns.measure(experiment, 2, entrants);
   }
 
-  /** Nodes that have served a balancer are warm, and only the client is not. */
+  /**
+   * Warms up Flotilla. If the nodes have already served the HTTP benchmark, only the client is
+   * cold, so a short warm-up suffices.
+   */
   private void warmUpFlotilla(Mix work) throws IOException, InterruptedException {
     boolean isWarm = testbed.get(Kind.FLOTILLA).done.contains(EtcdParts.HTTP_WRITES);
     warmUp(Kind.FLOTILLA, STREAM, work, work == Mix.GET || isWarm ? 12 : 55);

@@ -25,7 +25,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 
-/** The targets for the speed of HTTP, etcd's API and the Java client. */
+/**
+ * The default command of {@code bench/run}, which measures the HTTP API, the etcd API and the Java
+ * client against the project's performance targets.
+ */
 @Command(
     name = "bench/run",
     description = {
@@ -35,7 +38,10 @@ import picocli.CommandLine.Option;
 public final class TargetsBenchmark extends Benchmark {
   private static final Duration LIMIT_PER_ROUND = Duration.ofMinutes(8);
 
-  /** In the order in which they run. The first needs a cluster that holds no keys yet. */
+  /**
+   * The parts of the benchmark, in the order in which they run. The first part needs an empty
+   * cluster.
+   */
   enum Part {
     SIZE,
     BATCHES,
@@ -47,10 +53,10 @@ public final class TargetsBenchmark extends Benchmark {
     RIVALS,
     FAILOVER,
     START,
-    /** Runs only if it is named. */
+    /** The CPU time per request. This part runs only if {@code --only} names it. */
     COST;
 
-    /** The systems that it takes over from the parts before it. */
+    /** Returns the running systems that this part reuses from earlier parts. */
     Set<Kind> inherits() {
       return switch (this) {
         case SIZE, START, COST -> Set.of();
@@ -75,7 +81,8 @@ public final class TargetsBenchmark extends Benchmark {
       description = "Tries the parts with one short round and few keys. Its figures mean nothing.")
   private boolean quick;
 
-  @SuppressWarnings("unused") // only release writes the manual, but scripts may still pass it
+  // The option has no effect, and is accepted only because scripts may still pass it.
+  @SuppressWarnings("unused")
   @Option(names = "--aside", hidden = true)
   private boolean aside;
 

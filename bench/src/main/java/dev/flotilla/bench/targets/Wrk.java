@@ -16,9 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * HTTP requests for random keys, by the program wrk.
+ * Generates HTTP load on random keys with the {@code wrk} tool.
  *
- * @param protocol {@link #FORM} or {@link #JSON}
+ * @param protocol {@link #FORM} for Flotilla's form posts, or {@link #JSON} for etcd's JSON gateway
  */
 public record Wrk(Processes processes, String address, String protocol, int keys, int valueBytes) {
   public static final String FORM = "form";
@@ -36,7 +36,10 @@ public record Wrk(Processes processes, String address, String protocol, int keys
     return run("reads", seconds);
   }
 
-  /** Slower than {@link #reads}, and fails if a key is absent. */
+  /**
+   * Runs reads whose responses are checked, and fails if a key is absent. This is slower than
+   * {@link #reads}.
+   */
   public Reading checkedReads(int seconds) throws IOException, InterruptedException {
     return run("checked-reads", seconds);
   }
@@ -60,7 +63,7 @@ public record Wrk(Processes processes, String address, String protocol, int keys
             work,
             Integer.toString(keys),
             Integer.toString(valueBytes),
-            // With the same seed, a turn would find the keys of the one before in the caches.
+            // Use a new seed, or this run would find the previous run's keys in the caches.
             Integer.toString(ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE)));
     return parse(processes.run("wrk", command, Map.of(), Duration.ofSeconds(seconds + 30L)));
   }

@@ -1,13 +1,15 @@
 /**
- * {@code bench/run} without a subcommand: measures the project's targets for speed. Each {@code
- * Part} takes its systems from the testbed, which starts and warms each only once.
+ * Throughput and latency benchmarks for the project's performance targets, which {@code bench/run}
+ * runs if it has no subcommand. Each part of the benchmark gets its systems from a shared {@code
+ * Testbed}, which starts and warms up each system only once.
  *
- * <p>Servers in Java get about a minute of load first, and more for each protocol. That goes on, up
- * to three times as long, until their optimising compilers use less than a fifth of a core. The
- * parts share one cluster of Flotilla, so in the later ones it has run for longer than its rivals.
- * With fewer than four cores its JVMs inline less, which shortens the warm-up and makes warm code a
- * little slower; {@code FLOTILLA_JAVA_OPTS=-XX:InlineSmallCode=2500} undoes that. RheaKV's servers
- * have a heap of 512 MiB.
+ * <p>Java servers first get about a minute of load, and more for each protocol. The warm-up is
+ * extended, to at most three times its length, until their C2 compilers use less than a fifth of a
+ * core. The parts share one Flotilla cluster, so in later parts that cluster has run for longer
+ * than the competing systems. With fewer than four cores Flotilla's JVMs inline less, which
+ * shortens the warm-up and makes warm code slightly slower; {@code
+ * FLOTILLA_JAVA_OPTS=-XX:InlineSmallCode=2500} undoes that. RheaKV's servers have a heap of 512
+ * MiB.
  */
 @NullMarked
 package dev.flotilla.bench.targets;

@@ -9,13 +9,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A process of {@code flotilla backup run}, with a target of its own on the nodes' disk. */
+/**
+ * A running continuous backup service ({@code flotilla backup run}), whose impact on clients a
+ * benchmark measures.
+ *
+ * @param target the service's backup directory, which is on the same disk as the nodes
+ */
 public record ArchiveProcess(
     Testbed testbed, Deployment cluster, Processes processes, Process process, Path target) {
   private static final String NAME = "service";
   private static final Duration BACKUP_LIMIT = Duration.ofHours(2);
 
-  /** Returns when it has completed its first backup, and only archives the log. */
+  /**
+   * Starts the service, and waits until it has completed its first backup and is only archiving the
+   * log.
+   */
   public static ArchiveProcess start(Testbed testbed, Deployment cluster)
       throws IOException, InterruptedException {
     Processes processes = testbed.processes("archive");
@@ -34,20 +42,20 @@ public record ArchiveProcess(
     return service;
   }
 
-  /** A service that has ended would cost the clients nothing. */
+  /** Throws if the service has exited, which would invalidate the measurement. */
   public void requireAlive() throws IOException {
     if (!process.isAlive()) {
       throw new IOException("backup run has ended");
     }
   }
 
-  /** Prints its troubles, and deletes its target. */
+  /** Stops the service, prints the gaps and failures that it logged, and deletes its backups. */
   public void stop() throws IOException, InterruptedException {
     processes.close();
     Files.readAllLines(processes.log(NAME)).stream()
         .filter(line -> line.contains("gap") || line.contains("failed"))
         .forEach(line -> testbed.log.print("%s", line));
-    // After a single backup the nodes no longer keep their logs for the service.
+    // Taking a one-off backup makes the nodes stop retaining their logs for the service.
     cluster.processes.run(
         "backup",
         testbed.command(cluster, "backup", "create", target.toString()),

@@ -3,13 +3,17 @@ package dev.flotilla.bench.testbed;
 import java.util.Arrays;
 
 /**
- * Lets the threads of several builds do the same steps in turns. One works at a time, none begins a
- * step before all have finished the one before, and each step has another build as its first.
+ * Runs the benchmark threads of several builds in lockstep. Only one thread runs at a time, no
+ * thread begins a step before all have finished the previous step, and the build that goes first
+ * rotates from step to step.
  */
 final class Baton {
   private static final long FINISHED = Long.MAX_VALUE;
 
-  /** Of each build's current step in the common order. The build with the lowest one works. */
+  /**
+   * The position of each build's current step in the global order. The build with the lowest
+   * position runs.
+   */
   private final long[] places;
 
   Baton(int builds) {
@@ -17,14 +21,14 @@ final class Baton {
     Arrays.setAll(places, build -> build);
   }
 
-  /** Waits until the build may do its current step. */
+  /** Waits until the build may run its current step. */
   synchronized void await(int build) throws InterruptedException {
     while (Arrays.stream(places).anyMatch(place -> place < places[build])) {
       wait();
     }
   }
 
-  /** Ends the build's step, and waits until it may do the next. */
+  /** Ends the build's current step, and waits until the build may run its next step. */
   synchronized void pass(int build) throws InterruptedException {
     long step = places[build] / places.length + 1;
     places[build] = step * places.length + (step + build) % places.length;
@@ -32,7 +36,7 @@ final class Baton {
     await(build);
   }
 
-  /** The others go on without this build. */
+  /** Removes the build from the schedule, so that the other builds continue without it. */
   synchronized void finish(int build) {
     places[build] = FINISHED;
     notifyAll();

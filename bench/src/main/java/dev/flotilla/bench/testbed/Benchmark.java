@@ -27,17 +27,20 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * A command of {@code bench/run}. This class has the options that all share, sets up the builds,
- * and stores and prints their results. Exit codes: 0 done, 1 failed, 2 usage.
+ * The base class of the {@code bench/run} commands. This class declares the common options, sets up
+ * the builds (this checkout and any given with {@code --against}), and stores and prints their
+ * results. The exit code is 0 on success, 1 on failure and 2 for a usage error.
  */
 @Command(abbreviateSynopsis = true, showDefaultValues = true, sortOptions = false)
 public abstract class Benchmark implements Callable<Integer> {
   private static final int MIN_MEMORY_MIB = 512;
 
-  /** Beyond all ports that one build uses. */
+  /**
+   * The distance between the base ports of two builds, which exceeds the range that one build uses.
+   */
   private static final int OTHER_BUILD_PORTS = 500;
 
-  // Of this build, and of those that it is measured against.
+  // The result files and log prefixes, for this build first and then for the --against builds.
   private static final List<String> FILES =
       List.of("results.jsonl", "against.jsonl", "against-2.jsonl");
   private static final List<String> PREFIXES = List.of("this   ", "other  ", "third  ");
@@ -76,10 +79,10 @@ public abstract class Benchmark implements Callable<Integer> {
     this.basePort = basePort;
   }
 
-  /** Checks the options, and returns the rounds of the run. */
+  /** Validates the options, and returns the number of rounds and the scale of the run. */
   protected abstract Scale plan();
 
-  /** Returns the exit code. */
+  /** Runs the benchmark and returns the exit code. */
   protected abstract int measure(Builds builds) throws IOException, InterruptedException;
 
   @Override
@@ -133,7 +136,7 @@ public abstract class Benchmark implements Callable<Integer> {
     return builds;
   }
 
-  /** The results that a build starts with. */
+  /** Returns a build's initial results, which describe the environment and have no samples yet. */
   protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
     Map<String, String> versions = new TreeMap<>();
     for (Map.Entry<String, Starter> program : programs().entrySet()) {
@@ -154,12 +157,12 @@ public abstract class Benchmark implements Callable<Integer> {
         List.of());
   }
 
-  /** The systems whose versions the results name. */
+  /** Returns the other systems whose versions are recorded in the results, by name. */
   protected Map<String, Starter> programs() {
     return Map.of();
   }
 
-  /** Has the results of the last run, and their page. */
+  /** Returns the directory for the last run's results and report. */
   protected Path folder() {
     return workspace.root().resolve("bench/target/results").resolve(spec.name());
   }
@@ -168,7 +171,7 @@ public abstract class Benchmark implements Callable<Integer> {
     ResultFiles.store(results, file);
   }
 
-  /** Prints the stored results, and writes them to a page. */
+  /** Prints the stored results as a Markdown report, and writes the report to a file. */
   protected void report() throws IOException {
     List<StoredRun> runs = new ArrayList<>();
     List<String> sections = new ArrayList<>();
@@ -197,7 +200,7 @@ public abstract class Benchmark implements Callable<Integer> {
     written(Files.writeString(folder().resolve("benchmarks.md"), page));
   }
 
-  /** What follows the tables of a build on the page. */
+  /** Returns the Markdown to append after a build's tables in the report. */
   protected String remarks(StoredRun run) {
     return "";
   }
@@ -210,7 +213,7 @@ public abstract class Benchmark implements Callable<Integer> {
     spec.commandLine().getErr().println("written: " + page);
   }
 
-  /** Does the work with each build, and returns the exit code. */
+  /** Runs the work for each build, and returns the exit code. */
   protected final int run(Builds builds, Builds.Work work)
       throws IOException, InterruptedException {
     return builds.run(spec.name(), work) ? ExitCode.OK : ExitCode.SOFTWARE;

@@ -13,15 +13,19 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
-/** This build, and those that it is measured against. Each has a testbed of its own. */
+/**
+ * The Flotilla builds that a benchmark compares: this checkout and any given with {@code
+ * --against}. Each build has a separate {@link Testbed} and thread, and only one of the threads
+ * runs at a time.
+ */
 public final class Builds implements AutoCloseable {
 
-  /** What a benchmark does with one build. It need not know whether there is another. */
+  /** The body of a benchmark for one build, which need not know about other builds. */
   public interface Work {
     void run(Testbed testbed, Turns turns) throws IOException, InterruptedException;
   }
 
-  /** Keeps a build's results, each time they have grown. */
+  /** Persists a build's results whenever they change. */
   public interface Store {
     void store(StoredRun results) throws IOException;
   }
@@ -52,13 +56,18 @@ public final class Builds implements AutoCloseable {
     this.scale = scale;
   }
 
-  /** Does the work with each build, in turns, and returns whether it has succeeded with all. */
+  /**
+   * Runs the work for all builds, interleaved round by round, and returns whether it succeeded for
+   * all of them.
+   */
   public boolean run(String name, Work work) throws IOException, InterruptedException {
     return run(name, Duration.ofDays(1), work);
   }
 
   /**
-   * @param limit for each build, so that a system that hangs does not cost the work that follows
+   * Runs the work for all builds with a timeout, so that a hung system does not block later work.
+   *
+   * @param limit the time allowed per build
    */
   public boolean run(String name, Duration limit, Work work)
       throws IOException, InterruptedException {

@@ -7,11 +7,13 @@ import java.util.function.Supplier;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Lets options take durations and sizes as the rest of Flotilla does. */
+/**
+ * Picocli converters that parse durations and sizes with the same syntax as the rest of Flotilla.
+ */
 public final class Converters {
   private Converters() {}
 
-  /** A duration, in seconds. A number without a unit counts seconds. */
+  /** Converts a duration to seconds. A number without a unit means seconds. */
   public static final class Seconds implements ITypeConverter<Double> {
     @Override
     public Double convert(String text) {
@@ -20,7 +22,7 @@ public final class Converters {
     }
   }
 
-  /** The same without zero. */
+  /** Converts a duration to seconds, and requires it to be positive. */
   public static final class PositiveSeconds implements ITypeConverter<Double> {
     @Override
     public Double convert(String text) {
@@ -32,7 +34,7 @@ public final class Converters {
     }
   }
 
-  /** A size below 2 GiB, in bytes. */
+  /** Converts a size below 2 GiB to bytes. */
   public static final class Bytes implements ITypeConverter<Integer> {
     @Override
     public Integer convert(String text) {

@@ -19,17 +19,20 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The running servers of one system, and what has been done to them. */
+/**
+ * The running servers of one benchmarked system, which can be paused while another system is
+ * measured.
+ */
 public final class Deployment {
   private static final Duration ELECTION_LIMIT = Duration.ofMinutes(1);
 
   public final Processes processes;
   public final Starter.Servers servers;
 
-  /** The loads and warm-ups that need not be repeated. */
+  /** The names of the data loads and warm-ups that have already run on these servers. */
   public final Set<String> done = new HashSet<>();
 
-  /** Set by whoever first needs it. */
+  /** The shared load generator, or null until its first user creates it. */
   public @Nullable TurnClient client;
 
   private final Starter starter;
@@ -53,12 +56,14 @@ public final class Deployment {
     return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
   }
 
-  /** The processor time that the servers' optimising compilers have used so far. */
+  /** Returns the cumulative CPU time of the servers' C2 compiler threads. */
   public long compilerNanos() {
     return WarmUp.of(Path.of("/proc"), pids()).compilerNanos().getAsLong();
   }
 
-  /** Stops the processes where they are, but none that the run has not started. */
+  /**
+   * Suspends the servers with SIGSTOP. Processes that the benchmark did not start are not affected.
+   */
   public void pause() throws IOException, InterruptedException {
     if (!paused) {
       recovery = starter.beforePause(servers);
@@ -72,27 +77,27 @@ public final class Deployment {
     return paused;
   }
 
-  /** Whether it has been paused since this was last asked. */
+  /** Returns whether the servers have been paused since the previous call. */
   boolean takeUnsettled() {
     boolean was = unsettled;
     unsettled = false;
     return was;
   }
 
-  /** Lets them go on. */
+  /** Lets the suspended processes continue, without waiting until they are ready. */
   public void proceed() throws IOException, InterruptedException {
     processes.proceed();
     paused = false;
   }
 
-  /** Undoes what the last pause has changed. */
+  /** Restores the state, such as leadership, that the last pause changed. */
   void recover() throws InterruptedException {
     if (!recovery.run()) {
       log.print("warning: the leaders from before the pause have not all come back");
     }
   }
 
-  /** Lets Flotilla's processes go on, and waits until every group has a leader again. */
+  /** Resumes Flotilla's processes, and waits until every group has a leader again. */
   public void resume() throws IOException, InterruptedException {
     proceed();
     recover();
@@ -106,28 +111,28 @@ public final class Deployment {
     processes.signal(name, some);
   }
 
-  /** For a client of these servers whose first turn writes all keys. */
+  /** Returns the configuration of a load generator for these servers that preloads all keys. */
   public Trial.Plan plan(String drivers, int keys) {
     return new Trial.Plan(
         drivers, servers.cluster(), servers.addresses(), keys, Scale.VALUE_BYTES, true);
   }
 
-  /** The host:port of Flotilla's balancer, or of the only server. */
+  /** Returns the host:port of Flotilla's balancer, or of another system's first server. */
   public String address() {
     return servers.addresses().getFirst();
   }
 
-  /** Flotilla's data directory. */
+  /** Returns Flotilla's data directory. */
   public Path data() {
     return processes.directory().resolve(FlotillaStarter.DATA);
   }
 
-  /** Flotilla's list of its processes. */
+  /** Reads {@code cluster.json}, in which Flotilla lists its processes and their addresses. */
   public JsonNode clusterFile() throws IOException {
     return JsonMapper.shared().readTree(Files.readString(data().resolve("cluster.json")));
   }
 
-  /** The host:port at which each of Flotilla's nodes serves HTTP. */
+  /** Returns the HTTP host:port of each Flotilla node. */
   public List<String> nodeAddresses() throws IOException {
     return clusterFile()
         .path("nodes")
@@ -136,12 +141,12 @@ public final class Deployment {
         .toList();
   }
 
-  /** The host:port at which Flotilla serves etcd's clients. */
+  /** Returns the host:port of Flotilla's etcd API. */
   public String etcdPort() throws IOException {
     return clusterFile().path("balancer").required("etcd").asString();
   }
 
-  /** The host:port of etcd's leader, once there is one. */
+  /** Waits until etcd has a leader, and returns the leader's host:port. */
   public String etcdLeader() throws IOException, InterruptedException {
     Await.until(
         "etcd has a leader",

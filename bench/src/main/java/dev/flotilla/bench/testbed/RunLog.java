@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Prints what the run does, after the minutes and seconds since its start.
+ * Prints a benchmark's progress messages, each preceded by the elapsed minutes and seconds.
  *
- * @param prefix names the build, if there are two
+ * @param prefix identifies the build if several are compared
  */
 public record RunLog(PrintWriter out, long startNanos, String prefix) {
 

@@ -1,11 +1,15 @@
 package dev.flotilla.bench.testbed;
 
-/** The amounts of a run. A quick run shrinks them all, and only shows that the parts work. */
+/**
+ * The size of a benchmark run. A quick run is a smoke test, with shorter durations and fewer keys.
+ *
+ * @param rounds how many times each system is measured
+ */
 public record Scale(int rounds, boolean quick) {
-  /** Operations in flight. */
+  /** The default number of concurrent clients, each with one operation in flight. */
   public static final int CLIENTS = 64;
 
-  /** The keys and values that most experiments use. */
+  /** The number of keys that most experiments use. */
   public static final int KEYS = 100_000;
 
   public static final int VALUE_BYTES = 128;

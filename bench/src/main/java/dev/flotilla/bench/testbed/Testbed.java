@@ -21,12 +21,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Starts each system when a benchmark first asks for it, and keeps it until it is told otherwise.
- * Every process of a build's run is started here, so that closing the testbed ends them all.
+ * Manages the systems that a benchmark runs for one Flotilla build. Each system is started on first
+ * use and runs until it is discarded. All processes are started through the testbed, so that
+ * closing it kills them all.
  */
 public final class Testbed implements AutoCloseable {
 
-  /** The systems that may run at the same time, each on ports of its own. */
+  /** The systems that may run at the same time, each on separate ports. */
   public enum Kind {
     FLOTILLA(300),
     LARGE_DATA(310),
@@ -41,10 +42,12 @@ public final class Testbed implements AutoCloseable {
     SMALL_BALANCER(280),
     KUBERNETES_ON_FLOTILLA(340),
     KUBERNETES_ON_ETCD(341),
-    /** Any system that has the testbed to itself. */
+    /** An arbitrary system, for benchmarks that choose its options or starter themselves. */
     SERVERS(0);
 
-    /** From the base port; 0 if the system's starter has its own. */
+    /**
+     * The offset of the system's ports from the base port, or 0 if its starter chooses the offset.
+     */
     public final int portOffset;
 
     Kind(int portOffset) {
@@ -55,13 +58,16 @@ public final class Testbed implements AutoCloseable {
   public final BenchEnvironment environment;
   public final RunLog log;
 
-  /** Their groups are removed when the last process of the testbed has been ended. */
+  /**
+   * The cgroups that limit the processes' resources. The cgroups are removed after the testbed's
+   * last process is killed.
+   */
   public final ControlGroups limits = new ControlGroups();
 
   private final BenchWorkspace workspace;
   private final int memoryMib;
 
-  // The shutdown hook and the other build read these from threads of their own.
+  // These are concurrent, because the shutdown hook and other builds read them from other threads.
   private final Map<Kind, Deployment> running = new ConcurrentSkipListMap<>();
   private final Queue<Processes> started = new ConcurrentLinkedQueue<>();
   private volatile boolean closed;
@@ -100,26 +106,26 @@ public final class Testbed implements AutoCloseable {
     return new FlotillaStarter(kind.portOffset, List.of(options), variables());
   }
 
-  /** Starts Flotilla with these options of {@code up}, and its balancer on the base port. */
+  /** Runs {@code flotilla up} with the given options, with the balancer on the base port. */
   public Deployment up(String... options) throws IOException, InterruptedException {
     return start(Kind.SERVERS, flotilla(Kind.SERVERS, options));
   }
 
-  /** The checkout that a system runs from. */
+  /** Returns the environment with the checkout from which the system runs. */
   public BenchEnvironment sources(Kind kind) {
     return kind == Kind.BASELINE
         ? new BenchEnvironment(environment.root(), workspace.baseline(), environment.basePort())
         : environment;
   }
 
-  /** A command of Flotilla for this cluster. */
+  /** Returns a {@code flotilla} command line that addresses the given cluster. */
   public List<String> command(Deployment cluster, String... arguments) {
     List<String> command = environment.flotilla(arguments);
     command.add("--cluster=" + cluster.data());
     return command;
   }
 
-  /** For Flotilla's servers. */
+  /** Returns the environment variables for Flotilla's servers. */
   public Map<String, String> variables() {
     return Map.of("FLOTILLA_MEMORY", memoryMib + "MiB");
   }
@@ -139,7 +145,10 @@ public final class Testbed implements AutoCloseable {
     }
   }
 
-  /** Starts a client process with the drivers on this class path. It ends with the servers. */
+  /**
+   * Starts a load generator process with the given class path. The process is killed together with
+   * the system's servers.
+   */
   public TurnClient client(Deployment system, String classPath, Trial.Plan plan)
       throws IOException {
     List<String> command = environment.clientJvm(classPath);
@@ -148,7 +157,9 @@ public final class Testbed implements AutoCloseable {
     return TurnClient.in(system.processes.startToRead("client", command));
   }
 
-  /** Starts a client process that only writes to Flotilla, and therefore loads no keys first. */
+  /**
+   * Starts a load generator process that only writes to Flotilla, and therefore preloads no keys.
+   */
   public TurnClient writer(Deployment flotilla, int valueBytes) throws IOException {
     Starter.Servers servers = flotilla.servers;
     String drivers = FlotillaDrivers.class.getName();
@@ -158,7 +169,7 @@ public final class Testbed implements AutoCloseable {
     return client(flotilla, environment.flotillaClassPath(), plan);
   }
 
-  /** An empty directory, for processes that the caller starts. */
+  /** Returns a new process set with an empty working directory. */
   public synchronized Processes processes(String name) throws IOException {
     if (closed) {
       throw new IOException("the run is shutting down");
@@ -170,7 +181,7 @@ public final class Testbed implements AutoCloseable {
     return processes;
   }
 
-  /** Ends all other systems, and those that have lost a process, and deletes their data. */
+  /** Kills every system that is not listed or has lost a process, and deletes its data. */
   public void keepOnly(Set<Kind> wanted) throws IOException {
     for (Map.Entry<Kind, Deployment> each : List.copyOf(running.entrySet()).reversed()) {
       if (!wanted.contains(each.getKey()) || !each.getValue().isWhole()) {
@@ -183,7 +194,7 @@ public final class Testbed implements AutoCloseable {
     }
   }
 
-  /** Ends all systems and all other processes, and deletes their data. */
+  /** Kills all systems and other processes, and deletes their data. */
   public void discardAll() throws IOException {
     running.clear();
     for (Processes processes : started) {
@@ -192,7 +203,7 @@ public final class Testbed implements AutoCloseable {
     limits.close();
   }
 
-  /** The data is not needed any more, so a clean stop would only cost time. */
+  /** Kills the processes and deletes their directory. A graceful stop would only cost time. */
   public void discard(Processes processes) throws IOException {
     processes.kill();
     started.remove(processes);
@@ -203,7 +214,7 @@ public final class Testbed implements AutoCloseable {
     return List.copyOf(running.values());
   }
 
-  /** The last lines of all logs. */
+  /** Returns the last lines of all logs. */
   public String tails() throws IOException {
     StringBuilder text = new StringBuilder();
     for (Processes processes : started) {
@@ -212,7 +223,10 @@ public final class Testbed implements AutoCloseable {
     return text.toString();
   }
 
-  /** Whether the user has ended the run. What fails after that says nothing about a system. */
+  /**
+   * Returns whether the testbed was closed, as when the user interrupts the run. Later failures are
+   * caused by the shutdown, not by a system.
+   */
   public boolean isClosed() {
     return closed;
   }

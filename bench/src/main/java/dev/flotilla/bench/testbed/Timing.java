@@ -3,7 +3,10 @@ package dev.flotilla.bench.testbed;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/** The options of a benchmark whose turns all have the same length. Times are in seconds. */
+/**
+ * The command-line options of a benchmark whose trials (measured runs of one system) all have the
+ * same length. Times are in seconds.
+ */
 public final class Timing {
   @Option(names = "--rounds", paramLabel = "N", description = "Turns of each entrant.")
   public int rounds;
@@ -32,7 +35,7 @@ public final class Timing {
     return new Scale(rounds, false);
   }
 
-  /** The length of a turn, as {@link Turns} takes it. */
+  /** Returns the length of a trial, rounded up to whole seconds. */
   public int wholeSeconds() {
     return (int) Math.ceil(seconds);
   }

@@ -16,21 +16,32 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Measures the entrants of one build one after the other, round by round, and stores the samples.
- * The systems that wait are paused during a turn, and only then.
+ * Runs the trials of one Flotilla build and stores their samples. A trial is one measured run of
+ * one candidate (a system and a load), and a round gives each candidate one trial. All other
+ * systems on the machine are paused during a trial, and only then. If several builds are compared,
+ * their rounds are interleaved.
  */
 public final class Turns {
-  /** Background work of one turn should not fall into the next. Longer turns leave more of it. */
+  /**
+   * The maximum wait for background work to finish after a trial, per second of the trial, so that
+   * the work does not affect the next trial.
+   */
   private static final int QUIET_MILLIS_PER_SECOND = 250;
 
   private static final Duration DISTURBANCE_LIMIT = Duration.ofSeconds(45);
 
-  /** Connections and clients need a moment of load after a pause, which a short turn would show. */
+  /**
+   * The longest trial that gets a brief unmeasured load first if its system was paused. Connections
+   * and clients need time to recover, which would skew a short trial.
+   */
   private static final int SHORT_TURN_SECONDS = 10;
 
   /**
-   * @param variant tells several entrants of one subject apart; may be empty
-   * @param pids the servers whose usage counts for the subject
+   * A system and the load with which it is measured.
+   *
+   * @param subject the system or usage pattern under which the results are reported
+   * @param variant a label that distinguishes candidates with the same subject; may be empty
+   * @param pids the server processes whose resource usage is attributed to the candidate
    */
   public record Entrant(
       Subject subject, String variant, List<Long> pids, Reading.Generator generator) {
@@ -38,28 +49,28 @@ public final class Turns {
       this(subject, "", deployment.pids(), generator);
     }
 
-    /** One of several ways to use a cluster of Flotilla. */
+    /** Creates a candidate for one of several ways to use a Flotilla cluster. */
     public Entrant(String variant, Deployment flotilla, Reading.Generator generator) {
       this(Subject.FLOTILLA, variant, flotilla.pids(), generator);
     }
   }
 
-  /** What is done in one round. The first has the number 1. */
+  /** The body of a round. Rounds are numbered from 1. */
   public interface Round {
     void run(int round) throws IOException, InterruptedException;
   }
 
-  /** What is done with one subject in one round. */
+  /** The body of one subject's trial in a round. */
   public interface Turn<T> {
     void take(int round, T subject) throws IOException, InterruptedException;
   }
 
-  /** What is done while the other systems are paused. */
+  /** An action that runs while the other systems are paused. */
   public interface Step<T> {
     T run() throws IOException, InterruptedException;
   }
 
-  /** Returns when the other build has had its turn. */
+  /** Yields to the other builds, and blocks until this build may continue. */
   interface Handover {
     void pass() throws InterruptedException;
   }
@@ -78,7 +89,7 @@ public final class Turns {
     this.log = build.testbed.log;
   }
 
-  /** Runs a load without measuring it, unless these servers have had it before. */
+  /** Runs an unmeasured load, unless the deployment has already had the warm-up with this name. */
   public void warmUp(Deployment deployment, String what, int seconds, Reading.Generator generator)
       throws IOException, InterruptedException {
     if (!deployment.done.contains(what)) {
@@ -91,7 +102,7 @@ public final class Turns {
     }
   }
 
-  /** Measures and stores all rounds. */
+  /** Runs all rounds of an experiment, and stores and returns the samples. */
   public List<Sample> measure(Experiment experiment, int seconds, List<Entrant> entrants)
       throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
@@ -150,7 +161,7 @@ public final class Turns {
     return ProcessUsage.of(entrant.pids()).since(new ProcessUsage(jitNanos, 0, 0));
   }
 
-  /** Gives each subject a turn in each round of the run. */
+  /** Runs one trial per subject in each round, rotating the order between rounds. */
   public <T> void rotate(List<T> subjects, Turn<T> turn) throws IOException, InterruptedException {
     repeat(
         scale.rounds(),
@@ -161,7 +172,10 @@ public final class Turns {
         });
   }
 
-  /** The other build has its rounds between these, and waits with whatever follows the last. */
+  /**
+   * Runs the given number of rounds, interleaved with those of the other builds. Returns only after
+   * all builds have finished their last round.
+   */
   public void repeat(int rounds, Round work) throws IOException, InterruptedException {
     for (int round = 1; round <= rounds; round++) {
       handover.pass();
@@ -170,21 +184,24 @@ public final class Turns {
     handover.pass();
   }
 
-  /** The order rotates, so that nobody is always first. */
+  /** Returns the order for a round, which rotates so that no candidate always runs first. */
   static <T> List<T> inOrder(int round, List<T> entrants) {
     List<T> order = new ArrayList<>(entrants);
     Collections.rotate(order, 1 - round);
     return order;
   }
 
-  /** One turn. If waiting servers have disturbed it, it is taken again when they are quiet. */
+  /**
+   * Runs one trial, without storing the sample. If the CPU usage of other systems disturbed the
+   * trial, it is repeated once after they have become idle.
+   */
   public Sample take(Experiment experiment, int round, int seconds, Entrant entrant)
       throws IOException, InterruptedException {
     Sample sample = takeOnce(experiment, round, seconds, entrant);
     return sample.wasDisturbed() ? takeWhenQuiet(experiment, round, seconds, entrant) : sample;
   }
 
-  /** Measures and stores work that can be done only once, in turn with the other build. */
+  /** Measures and stores work that cannot be repeated, after yielding to the other builds. */
   public void single(Experiment experiment, Entrant entrant)
       throws IOException, InterruptedException {
     handover.pass();
@@ -205,9 +222,10 @@ public final class Turns {
   }
 
   /**
-   * Pauses the systems of all builds during the step, except for those that work in it.
+   * Runs the step while all other systems, of all builds, are paused.
    *
-   * @param pids of the servers that work; if there are none, all systems of this build do
+   * @param pids the processes of the systems that keep running, or an empty list for all systems of
+   *     this build
    */
   public <T> T alone(List<Long> pids, Step<T> step) throws IOException, InterruptedException {
     List<Deployment> waiting = new ArrayList<>(allSystems.get());
@@ -255,7 +273,9 @@ public final class Turns {
         });
   }
 
-  /** The background work that follows the turn counts towards its usage. */
+  /**
+   * Measures one trial. Background work that follows the trial counts towards its resource usage.
+   */
   private Sample measureOnce(Experiment experiment, int round, int seconds, Entrant entrant)
       throws IOException, InterruptedException {
     List<Long> waiting = waiting(entrant);
@@ -277,7 +297,7 @@ public final class Turns {
         experiment, round, entrant.subject(), entrant.variant(), reading, used, idleCores);
   }
 
-  /** Stores what a benchmark has measured by itself, without the servers' usage. */
+  /** Stores a result that the caller has measured, without the servers' resource usage. */
   public void add(
       Experiment experiment, int round, Subject subject, String variant, Reading reading)
       throws IOException {
@@ -325,12 +345,12 @@ public final class Turns {
     return sample;
   }
 
-  /** Replaces all rounds of an experiment. */
+  /** Replaces all stored samples of an experiment. */
   public void store(Experiment experiment, List<Sample> samples) throws IOException {
     build.change(results -> results.with(experiment, samples));
   }
 
-  /** Stores more turns. */
+  /** Appends samples to the stored results. */
   public void add(List<Sample> samples) throws IOException {
     build.change(results -> results.plus(samples));
   }

@@ -7,20 +7,27 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Puts load on servers until their JVMs have compiled the code for it. On a slow machine that takes
- * several times as long as on a fast one, so no fixed time suits both.
+ * An adaptive JIT warm-up, which applies load to the servers until their C2 compiler threads are
+ * nearly idle. A fixed duration would not do, because compilation takes several times as long on a
+ * slow machine as on a fast one.
  *
- * @param compilerNanos the processor time that the servers' optimising compilers have used so far
+ * @param compilerNanos supplies the cumulative CPU time of the servers' C2 compiler threads
  */
 record WarmUp(LongSupplier compilerNanos) {
-  /** Shorter loads prepare data or a client, and are not extended. */
+  /**
+   * The interval over which compiler activity is measured. Shorter warm-ups only prepare data or a
+   * client, and are never extended.
+   */
   private static final int SLICE_SECONDS = 12;
 
   private static final int MAX_TIMES = 3;
   private static final double QUIET_CORES = 0.2;
 
   /**
-   * @param compilerCores what the compilers used during the last slice
+   * The result of a warm-up.
+   *
+   * @param compilerCores the average number of cores that the compilers used during the last
+   *     interval
    */
   record Result(double seconds, double perSecond, double compilerCores) {}
 
@@ -28,7 +35,10 @@ record WarmUp(LongSupplier compilerNanos) {
     return new WarmUp(() -> ThreadCpu.nanos(proc, pids, "C2 Compiler"));
   }
 
-  /** Runs for these seconds, and up to three times as long while the compilers are busy. */
+  /**
+   * Runs the load for the given time, and for up to three times as long while the compilers are
+   * busy.
+   */
   Result run(int seconds, Reading.Generator load) throws IOException, InterruptedException {
     int slice = Math.min(seconds, SLICE_SECONDS);
     double total = seconds > slice ? load.run(seconds - slice).seconds() : 0;

@@ -9,12 +9,15 @@ import java.util.SplittableRandom;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
-/** The accounts of one workload, which begin with equal balances. */
+/** The accounts of a bank transfer workload, which all start with the same balance. */
 record AccountBook(List<String> names) {
-  /** etcd takes 128 operations in a transaction. */
+  /**
+   * The number of accounts per request, which is below etcd's limit of 128 operations per
+   * transaction.
+   */
   static final int BATCH = 125;
 
-  /** So high that no run empties an account. */
+  /** The initial balance, which is high enough that no run can empty an account. */
   static final long FIRST_BALANCE = 1_000_000_000;
 
   static AccountBook of(String prefix, int count) {
@@ -25,7 +28,7 @@ record AccountBook(List<String> names) {
     batches().forEach(batch -> store.create(batch, FIRST_BALANCE));
   }
 
-  /** Between two different accounts. */
+  /** Returns a transfer between two different random accounts. */
   LoadOperation.Transfer transfer(SplittableRandom random) {
     int from = random.nextInt(names.size());
     int to = (from + random.nextInt(1, names.size())) % names.size();
@@ -34,9 +37,9 @@ record AccountBook(List<String> names) {
   }
 
   /**
-   * To be called when no transfer is in flight.
+   * Verifies the balances. No transfer may be in flight.
    *
-   * @throws IOException when money has appeared or vanished, or none has moved
+   * @throws IOException if an account is missing, the total has changed, or no balance has changed
    */
   void audit(AccountStore store) throws IOException {
     List<Long> balances =

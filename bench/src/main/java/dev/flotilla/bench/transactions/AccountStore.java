@@ -4,23 +4,26 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A database's client that keeps accounts. Its methods block, throw the client's own exceptions,
- * and may be called by many threads.
+ * The operations of the bank transfer benchmark, implemented once per database. The methods are
+ * blocking and thread-safe, and propagate the exceptions of the database's client library.
  */
 public interface AccountStore extends AutoCloseable {
   /** Creates at most {@link AccountBook#BATCH} accounts. */
   void create(List<String> accounts, long balance);
 
   /**
-   * Reads both accounts, and moves one unit if neither has changed since. Otherwise it starts
-   * again, until its timeout.
+   * Transfers one unit optimistically: reads both accounts, and writes them if neither has changed.
+   * Conflicts are retried until the client's timeout.
    */
   void transfer(String from, String to);
 
-  /** Of those that exist among at most {@link AccountBook#BATCH} accounts, in any order. */
+  /**
+   * Returns the balances of the given accounts in any order, omitting missing accounts. At most
+   * {@link AccountBook#BATCH} accounts may be passed.
+   */
   List<Long> balances(List<String> accounts);
 
-  /** Waits until servers that were paused serve again. */
+  /** Waits until the servers are available again after their processes were paused. */
   void awaitServers() throws IOException, InterruptedException;
 
   @Override

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Sends each operation as one request of the Java client. A transfer is two additions. */
+/**
+ * Sends each benchmark operation as one request of Flotilla's Java client. A transfer is sent as a
+ * transaction of two atomic increments.
+ */
 record ClientSender(FlotillaClient client) implements ClosedLoad.Sender {
 
   @Override

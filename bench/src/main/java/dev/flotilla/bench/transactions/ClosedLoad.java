@@ -21,9 +21,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A closed loop through a client that stays connected between its turns.
+ * A closed-loop load generator whose client stays connected from one measured run to the next.
  *
- * @param random goes on from turn to turn
+ * @param random the source of randomness, whose sequence continues across runs
  */
 record ClosedLoad(
     Sender sender,
@@ -32,12 +32,17 @@ record ClosedLoad(
     SplittableRandom random,
     RunLog log) {
 
-  /** Starts an operation without blocking, and answers once, from any thread. */
+  /**
+   * Starts an operation without blocking, and invokes the callback exactly once, from any thread.
+   */
   interface Sender {
     void send(LoadOperation operation, Consumer<CheckedAnswer> answer);
   }
 
-  /** Each transfer has a virtual thread, as in {@code transactAsync}. */
+  /**
+   * Returns a load of bank transfers. Each transfer runs on a virtual thread, as with {@code
+   * FlotillaClient.transactAsync}.
+   */
   static ClosedLoad ofTransfers(AccountStore store, AccountBook book, int clients, RunLog log) {
     Sender sender =
         (operation, answer) ->
@@ -57,7 +62,8 @@ record ClosedLoad(
   }
 
   /**
-   * Counts the failures outside the measured time too, because a timeout tends to come after it.
+   * Runs the load unmeasured for the lead-in, and then measures it. Failures outside the measured
+   * interval are counted too, because timeouts tend to occur after the interval ends.
    */
   Reading run(double leadInSeconds, double seconds) throws IOException, InterruptedException {
     Stats failed = new Stats();

@@ -17,7 +17,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Accounts in etcd, over one connection to its leader. */
+/**
+ * Stores the accounts of the bank transfer benchmark in etcd, using one connection to the leader.
+ */
 final class EtcdAccounts implements AccountStore {
   private final Deployment members;
   private volatile ManagedChannel channel;
@@ -41,7 +43,7 @@ final class EtcdAccounts implements AccountStore {
 
   @Override
   public void transfer(String from, String to) {
-    KVGrpc.KVBlockingStub stub = stub(); // its deadline ends the loop
+    KVGrpc.KVBlockingStub stub = stub(); // The stub's deadline bounds the retry loop.
     TxnRequest.Builder write;
     do {
       List<KeyValue> both = read(stub, List.of(from, to));
@@ -93,7 +95,7 @@ final class EtcdAccounts implements AccountStore {
         .withDeadline(Deadline.after(SystemDrivers.TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
   }
 
-  /** Another member may lead now. */
+  /** Reconnects to the leader, which may have changed while the servers were paused. */
   @Override
   public void awaitServers() throws IOException, InterruptedException {
     close();

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Accounts as keys with decimal values. */
+/**
+ * Stores the accounts of the bank transfer benchmark in Flotilla, as keys whose values are decimal
+ * balances.
+ */
 record FlotillaAccounts(FlotillaClient client, Deployment cluster) implements AccountStore {
 
   @Override

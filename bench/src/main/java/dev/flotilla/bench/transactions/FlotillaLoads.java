@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 
-/** The keys and accounts in a cluster of Flotilla, and the loads on them. */
+/**
+ * Creates the workloads that the transaction benchmark runs against a Flotilla cluster, and owns
+ * their keys, accounts and client.
+ */
 final class FlotillaLoads implements AutoCloseable {
   record Load(Subject subject, ClosedLoad loop) {}
 
@@ -28,7 +31,7 @@ final class FlotillaLoads implements AutoCloseable {
   private final KeyPairs pairs;
   private final RunLog log;
 
-  /** Writes all keys. */
+  /** Connects to the cluster and preloads all keys. */
   FlotillaLoads(Deployment cluster, int keys, RunLog log) throws IOException, InterruptedException {
     this.log = log;
     Dataset dataset = new Dataset("bench-", keys, Scale.VALUE_BYTES);

@@ -6,14 +6,20 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Chooses two different keys, by their numbers, from one group or from two. */
+/**
+ * Chooses random pairs of distinct key numbers, either from the same Raft group or from two
+ * different groups.
+ */
 final class KeyPairs {
   record Pair(int first, int second) {}
 
   private final int[][] keysByGroup;
 
   /**
-   * @throws IllegalArgumentException unless there are two groups, and each has two keys
+   * Partitions the keys by group.
+   *
+   * @throws IllegalArgumentException unless there are at least two groups, each with at least two
+   *     keys
    */
   KeyPairs(int keys, IntUnaryOperator groupOfKey) {
     keysByGroup =

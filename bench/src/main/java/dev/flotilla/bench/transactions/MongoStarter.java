@@ -17,11 +17,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Starts a sharded MongoDB. The addresses are those of the router, the configuration server, and
- * the three members of each of two shards. Its client, in {@code bench/compare/mongodb}, joins
- * them.
+ * Starts the processes of a sharded MongoDB. The addresses are those of the router, the
+ * configuration server, and the three members of each of two shards. The client in {@code
+ * bench/compare/mongodb} assembles them into a cluster.
  *
- * @param mongod the program; {@code mongos} is beside it
+ * @param mongod the {@code mongod} executable; {@code mongos} must be in the same directory
  */
 record MongoStarter(String mongod) implements Starter {
   private static final String PROJECT = "mongodb";
@@ -65,7 +65,10 @@ record MongoStarter(String mongod) implements Starter {
     return new Servers("", addresses, pids);
   }
 
-  /** On a busy machine many operations count as slow, and each would be logged. */
+  /**
+   * Returns the common part of the command lines. The slow operation threshold is raised, because
+   * on a busy machine many operations would otherwise be logged.
+   */
   private static List<String> command(String program, String address) {
     InetSocketAddress socket = SystemDrivers.address(address);
     return new ArrayList<>(
@@ -78,7 +81,10 @@ record MongoStarter(String mongod) implements Starter {
             "--slowms=10000"));
   }
 
-  /** The driver needs no other library, so it can run in this JVM like the other clients. */
+  /**
+   * Loads and connects the MongoDB client. The driver has no dependencies that could conflict, so
+   * it runs in this JVM like the other clients.
+   */
   static AccountStore connect(BenchEnvironment environment, Servers servers) throws IOException {
     Path target = environment.targetOf(PROJECT);
     List<URL> classPath = new ArrayList<>(List.of(target.resolve("classes").toUri().toURL()));

@@ -33,7 +33,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The targets for the speed of transactions. */
+/**
+ * The {@code bench/run transactions} command, which measures transactions against single-key
+ * requests and against etcd and MongoDB, and compares the results with their performance targets.
+ */
 @Command(
     name = "transactions",
     description = {
@@ -46,13 +49,19 @@ public final class TransactionsBenchmark extends Benchmark {
   private static final int MIN_KEYS = 100;
   private static final int WARM_UP_SLICE_SECONDS = 4;
 
-  /** The rivals' servers compile nothing while they run. */
+  /**
+   * The fraction of the warm-up time that etcd and MongoDB get. Their servers have no JIT compiler
+   * to warm up.
+   */
   private static final double RIVALS_WARM_UP = 1.0 / 8;
 
   private static final String ETCD = "etcd";
   private static final String MONGODB = "mongodb";
 
-  /** In the order in which they run. The last one pauses the cluster. */
+  /**
+   * The parts of the benchmark, in the order in which they run. The last part pauses the cluster's
+   * processes while it measures the other systems.
+   */
   enum Part {
     WRITES(Experiment.TXN_WRITES),
     LATENCY(Experiment.TXN_LATENCY),
@@ -128,7 +137,7 @@ public final class TransactionsBenchmark extends Benchmark {
     return programs;
   }
 
-  /** A system that has no version is not installed. */
+  /** Also records which systems are installed, namely those that reported a version. */
   @Override
   protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
     StoredRun empty = super.begin(testbed);
@@ -173,7 +182,10 @@ public final class TransactionsBenchmark extends Benchmark {
     }
   }
 
-  /** In rotation, because a new kind of load makes the JVMs compile shared code again. */
+  /**
+   * Warms up by cycling through the loads, because each new kind of load makes the JVMs recompile
+   * shared code.
+   */
   private void warmUp(Turns turns, Deployment cluster, Map<Part, List<Load>> parts)
       throws IOException, InterruptedException {
     int loads = parts.values().stream().mapToInt(List::size).sum();

@@ -13,9 +13,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The same transfers on several systems, of which only one runs at a time. */
+/**
+ * Runs the same bank transfer workload on several systems. Only the system being measured runs; the
+ * processes of the others are paused.
+ */
 final class TransferTurns implements AutoCloseable {
-  /** For clients to find their leaders again, and servers to do what fell due in their pause. */
+  /**
+   * The duration of unmeasured load after a pause, in which clients rediscover their leaders and
+   * servers catch up on overdue work.
+   */
   private static final double SETTLE_SECONDS = 1;
 
   private record Rival(Subject subject, Deployment servers, AccountStore store, ClosedLoad load) {}
@@ -33,7 +39,7 @@ final class TransferTurns implements AutoCloseable {
     this.log = log;
   }
 
-  /** Takes over a system that has the accounts, warms it up and pauses it. */
+  /** Adds a system whose accounts already exist, warms it up and pauses it. */
   void add(Subject subject, Deployment servers, AccountStore store, double warmUpSeconds)
       throws IOException, InterruptedException {
     ClosedLoad load = ClosedLoad.ofTransfers(store, book, Scale.CLIENTS, log);
@@ -43,7 +49,9 @@ final class TransferTurns implements AutoCloseable {
     rivals.add(new Rival(subject, servers, store, load));
   }
 
-  /** Stores nothing if a system's total is wrong. */
+  /**
+   * Runs all rounds and stores the samples. Nothing is stored if a system's total balance is wrong.
+   */
   void measure() throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
     turns.rotate(rivals, (round, rival) -> samples.add(take(round, rival)));
@@ -69,8 +77,8 @@ final class TransferTurns implements AutoCloseable {
   }
 
   /**
-   * A client may take leave of its servers, so they go on first. Flotilla's client stays open,
-   * because it belongs to the other loads too.
+   * Resumes the servers and then closes their clients, which may contact the servers while closing.
+   * Flotilla's client stays open, because other workloads share it.
    */
   @Override
   public void close() throws IOException {
